@@ -7,7 +7,7 @@ public struct SmallDictionary<Key: Hashable, Value> {
 
   /// One of the two is empty.
   @usableFromInline var few: [Element] = []
-  @usableFromInline var many: [Key: Value] = [:]
+  @usableFromInline var many = [Key: Value]()
 
   @inlinable static var fewMax: Int { 8 }
 
@@ -28,16 +28,17 @@ public struct SmallDictionary<Key: Hashable, Value> {
     }
   }
 
-  @inlinable public subscript(key: Key, default missing: @autoclosure () -> Value) -> Value {
-    get { self[key] ?? missing() }
-    _modify {
-      var place = place(of: key)
-      if place == nil, many.isEmpty {
-        add(missing(), for: key)
-        place = few.indices.last
-      }
-      if let place { yield &few[place].value } else { yield &many[key, default: missing()] }
+  @inlinable public subscript(key: Key, default missing: @autoclosure () -> Value) -> Value { self[key] ?? missing() }
+
+  /// Changes a value in its place. A subscript's accessor would allocate a frame for that.
+  @inlinable @inline(__always)
+  public mutating func change(_ key: Key, default missing: @autoclosure () -> Value, _ body: (inout Value) -> Void) {
+    var place = place(of: key)
+    if place == nil, many.isEmpty {
+      add(missing(), for: key)
+      place = few.indices.last
     }
+    if let place { body(&few[place].value) } else { body(&many[key, default: missing()]) }
   }
 
   /// - Returns: the value that the key had.

@@ -4,6 +4,11 @@ import Operations
 import Schema
 import Values
 
+/// Knows the tables that a transaction has locked since a plan was made. Each has a new version with the same definition.
+package protocol RelationVersions: AnyObject, Sendable {
+  func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32
+}
+
 /// A transaction as operations on keys, in batches. It knows no index, foreign key or trigger.
 ///
 /// After an error the caller rolls back to a mark from before the call, or rolls back the transaction.
@@ -18,14 +23,17 @@ package struct KeyValueTransaction: Sendable {
 
   package let base: any Transaction
   package let deadline: Deadline?
-  private let version: @Sendable (TableID, UInt32) -> UInt32
+  private let versions: (any RelationVersions)?
 
-  /// - Parameter version: the schema version under which requests name a relation, if not the descriptor's own.
-  package init(
-    _ base: any Transaction, deadline: Deadline?,
-    version: @escaping @Sendable (TableID, UInt32) -> UInt32 = { _, own in own }
-  ) {
-    (self.base, self.deadline, self.version) = (base, deadline, version)
+  /// - Parameter versions: nil where requests name each relation by its descriptor's version.
+  package init(_ base: any Transaction, deadline: Deadline?, versions: (any RelationVersions)? = nil) {
+    self.base = base
+    self.deadline = deadline
+    self.versions = versions
+  }
+
+  private func version(_ relation: TableID, _ planned: UInt32) -> UInt32 {
+    versions?.version(of: relation, planned: planned, in: base.id) ?? planned
   }
 
   // MARK: Reads
@@ -63,7 +71,8 @@ package struct KeyValueTransaction: Sendable {
     _ keys: [[UInt8]], in relation: TableDescriptor, _ locking: RowLocking, seeing sight: Sight
   ) async throws(SQLError) -> [[UInt8]: Row] {
     if keys.isEmpty { return [:] }
-    return try Self.byKey(try await lock(read(.points(keys.sortedOnce), of: relation), locking, sight), of: relation)
+    let locked = try await base.lock(wish(for: keys, in: relation, locking, sight), deadline: deadline)
+    return Dictionary(locked.lazy.map { ($0.key, $0.row) }) { _, last in last }
   }
 
   /// The same, and says which version each row has.
@@ -74,11 +83,9 @@ package struct KeyValueTransaction: Sendable {
     if keys.isEmpty { return [:] }
     var locking = given
     locking.tellsVersionsSince = mark
-    var answers = try await lock(read(.points(keys.sortedOnce), of: relation), locking, sight)
     var found = SmallDictionary<[UInt8], LockedRow>()
-    while let answer = answers.popLast() {
-      let locked = LockedRow(answer, of: relation)
-      found[keys.count == 1 ? keys[0] : try relation.documentKey(for: locked.row)] = locked
+    for locked in try await base.lock(wish(for: keys, in: relation, locking, sight), deadline: deadline) {
+      found[locked.key] = locked
     }
     return found
   }
@@ -89,20 +96,17 @@ package struct KeyValueTransaction: Sendable {
     async throws(SQLError) -> SmallSet<[UInt8]>
   {
     if keys.isEmpty { return [] }
-    let selection = KeySelection.points(keys.sortedOnce)
-    let read = read(selection, of: relation, columns: relation.keyPositions)
-    var rows: [Row]
+    let wish = wish(for: keys, in: relation, RowLocking(strength: .keyShare, policy: policy), .newest, wantsRows: false)
     do throws(SQLError) {
-      rows = try await lock(read, RowLocking(strength: .keyShare, policy: policy), .newest)
+      return SmallSet(try await base.lock(wish, deadline: deadline).lazy.map(\.key))
     } catch {
       // A leader keeps a limited number of locks in memory. Writing the rows again as they are also pins them, and can spill.
-      guard error.state == .outOfMemory, case .rows(let key, _) = read.pipeline.output else { throw error }
+      guard error.state == .outOfMemory else { throw error }
       let rewrite = TableMutation(
-        table: read.table, schemaVersion: read.schemaVersion, mutation: .update(selection, filter: nil, []),
-        returning: key)
-      rows = try await base.mutateAlone(rewrite, deadline: deadline).returned
+        table: relation.id, schemaVersion: wish.schemaVersion, mutation: .update(.points(wish.keys), filter: nil, []),
+        returning: relation.keyPositions.map { .column($0, relation.columns[$0].type) })
+      return try Self.keys(of: try await base.mutateAlone(rewrite, deadline: deadline).returned, in: relation)
     }
-    return rows.count == keys.count ? SmallSet(keys) : try Self.keys(of: rows, in: relation)
   }
 
   /// The same for keys of a global table, which it reads without a lock at their leader.
@@ -169,11 +173,12 @@ package struct KeyValueTransaction: Sendable {
       pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
   }
 
-  private func lock(_ read: TableRead, _ locking: RowLocking, _ sight: Sight) async throws(SQLError) -> [Row] {
-    switch sight {
-    case .snapshot: try await base.read(read, locking: locking, deadline: deadline).all()
-    case .newest: try await base.readNewest(read, locking: locking, deadline: deadline).all()
-    }
+  private func wish(
+    for keys: [[UInt8]], in relation: TableDescriptor, _ locking: RowLocking, _ sight: Sight, wantsRows: Bool = true
+  ) -> KeyLock {
+    KeyLock(
+      keys.sortedOnce, in: relation, version: version(relation.id, relation.version), locking,
+      isNewest: sight == .newest, wantsRows: wantsRows)
   }
 
   /// - Parameter rows: the values of the primary key.

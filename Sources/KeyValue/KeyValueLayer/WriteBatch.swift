@@ -8,6 +8,9 @@ import Values
 package struct WriteBatch: Sendable {
   package private(set) var mutations: [TableMutation] = []
 
+  /// For a row and the entries of a few indexes.
+  private static let firstRoom = 4
+
   package init() {}
 
   package var isEmpty: Bool { mutations.isEmpty }
@@ -75,12 +78,15 @@ package struct WriteBatch: Sendable {
     for place in mutations.indices { mutations[place].stepNumber = step }
   }
 
-  package mutating func append(_ other: WriteBatch) { mutations += other.mutations }
+  package mutating func append(_ other: consuming WriteBatch) {
+    if mutations.isEmpty { self = other } else { mutations += other.mutations }
+  }
 
   private mutating func add(_ mutation: Mutation, to relation: TableDescriptor, isBlind: Bool = false) {
-    var added = TableMutation(table: relation.id, schemaVersion: relation.version, mutation: mutation, returning: nil)
-    added.isBlind = isBlind
-    mutations.append(added)
+    if mutations.isEmpty { mutations.reserveCapacity(Self.firstRoom) }
+    mutations.append(
+      TableMutation(table: relation.id, schemaVersion: relation.version, mutation: mutation, returning: nil))
+    mutations[mutations.count - 1].isBlind = isBlind
   }
 }
 

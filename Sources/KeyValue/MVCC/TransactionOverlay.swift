@@ -49,8 +49,10 @@ package struct TransactionOverlay: Sendable {
 
   package var isEmpty: Bool { entries.isEmpty }
   package var count: Int { latest.count + unhashedCount }
-  /// About those of `committedWrites`.
-  package var committedBytes: Int { hasReplacedSteps ? memoryEstimate - entries.count * Self.entryBytes : byteCount }
+  /// About those of `committedWrites`. Each statement asks, and a class would copy the overlay for a getter that does not mutate.
+  package var committedBytes: Int {
+    mutating get { hasReplacedSteps ? memoryEstimate - entries.count * Self.entryBytes : byteCount }
+  }
 
   /// Whether it writes a document.
   package mutating func contains(_ key: [UInt8]) -> Bool {

@@ -58,8 +58,7 @@ final class PreparedRelation: RelationEvaluator {
   }
 
   func entries(of rows: [Row], in index: IndexDescriptor, by models: IndexModels) throws(SQLError) -> [Row] {
-    var maker = IndexEntries(of: index, on: table)
-    maker.models = models
+    let maker = IndexEntries(of: index, on: table, by: models)
     var entries: [Row] = []
     for row in rows { entries += try maker.entries(for: row) }
     return entries

@@ -154,6 +154,10 @@ package protocol Transaction: AnyObject, Sendable {
   /// Whether the last write before a mark was rolled back.
   func hasUndone(before mark: SavepointMark) -> Bool
 
+  /// Locks the keys that have a row, until the transaction ends.
+  /// - Returns: these rows, in any order.
+  func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow]
+
   /// Locks and yields the rows as they are committed now, whatever the snapshot is.
   func readNewest(
     _ read: TableRead, locking: RowLocking, deadline: Deadline?
@@ -201,6 +205,12 @@ package protocol Transaction: AnyObject, Sendable {
 extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
   package func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool { false }
+  package func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow] {
+    try await lock.rows(
+      in: lock.isNewest
+        ? readNewest(lock.read, locking: lock.locking, deadline: deadline)
+        : read(lock.read, locking: lock.locking, deadline: deadline))
+  }
   package func suspendStatement() -> @Sendable () -> Void { {} }
   package func holdSnapshot() -> (any AnyObject & Sendable)? { nil }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }

@@ -100,12 +100,12 @@ extension IndexDescriptor {
 }
 
 /// Makes the entries of one index; ready for many rows.
-package struct IndexEntries: Sendable {
+package final class IndexEntries: Sendable {
   package let table: TableDescriptor
   package let index: IndexDescriptor
   /// Whether `models` must have those of the rows' partitions.
   package let hasModels: Bool
-  package var models = IndexModels()
+  private let models: IndexModels
   private let access: (any AccessMethod)?
   private let keys: [CompiledExpression]
   private let predicate: CompiledExpression?
@@ -114,9 +114,10 @@ package struct IndexEntries: Sendable {
   /// Keys and predicates are immutable: no time, chance or setting can show.
   package static let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
 
-  package init(of index: IndexDescriptor, on table: TableDescriptor) {
+  package init(of index: IndexDescriptor, on table: TableDescriptor, by models: IndexModels = IndexModels()) {
     self.table = table
     self.index = index
+    self.models = models
     (access, hasModels) = (index.access, index.nearest != nil)
     copied = index.includes + table.keyPositions
     keys = index.keys.map { CompiledExpression($0.expression) }

@@ -232,7 +232,8 @@ struct IndexBuild {
   ) async throws(SQLError) {
     var maker = IndexEntries(of: index, on: table)
     if maker.hasModels {
-      maker.models = try await KeyValueTransaction(transaction, deadline: changes.deadline).models(of: maker, for: rows)
+      let models = try await KeyValueTransaction(transaction, deadline: changes.deadline).models(of: maker, for: rows)
+      maker = IndexEntries(of: index, on: table, by: models)
     }
     var entries: [Row] = []
     for row in rows { entries += try maker.entries(for: row) }

@@ -9,7 +9,7 @@ import SessionState
 import Values
 
 /// The session, as a statement that calls functions needs it.
-package protocol SessionCalls: AnyObject, Sendable {
+package protocol SessionCalls: RelationVersions {
   /// The value of a function that a query calls for each row.
   func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum
   /// The same for a function in FROM that returns a set: one row for each of its values.
@@ -18,8 +18,6 @@ package protocol SessionCalls: AnyObject, Sendable {
   var codeRoles: CodeRoles? { get }
   /// Nil for a function that only `value(of:)` can call.
   func repeated(_ call: RoutineCall) -> (any RepeatedFunction)?
-  /// The version of a table, which a function of the statement may have locked since the plan was made.
-  func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32
 }
 
 /// Carries out plans for one execution: parameters and time are fixed.
@@ -145,9 +143,7 @@ package struct Executor: Sendable {
   var keyValues: KeyValueTransaction {
     get throws(SQLError) {
       guard let transaction else { throw SQLError(.internalError, "a write without a transaction") }
-      return KeyValueTransaction(transaction, deadline: deadline) { [calls] table, planned in
-        calls?.version(of: table, planned: planned, in: transaction.id) ?? planned
-      }
+      return KeyValueTransaction(transaction, deadline: deadline, versions: calls)
     }
   }
 

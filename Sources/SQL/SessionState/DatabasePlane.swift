@@ -379,6 +379,10 @@ private final class DatabaseTransaction: Transaction {
     try await cluster.readNewest(read, locking: locking, deadline: deadline)
   }
 
+  func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow] {
+    try await cluster.lock(lock, deadline: deadline)
+  }
+
   func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool {
     try await cluster.take(locks, deadline: deadline)
   }

@@ -1,10 +1,12 @@
+import Keys
+
 /// The values of a session's settings, by their names in lower case.
 ///
 /// A transaction keeps a copy to go back to. The few values that were set lie apart, so a change copies only these.
 struct SettingValues: Equatable {
   private let first: [String: String]
   /// None is equal to its value in `first`.
-  private var changed: [String: String] = [:]
+  private var changed = SmallDictionary<String, String>()
   /// Of all names and values.
   private(set) var bytes: Int
 
@@ -24,7 +26,11 @@ struct SettingValues: Equatable {
     }
   }
 
-  var all: [String: String] { first.merging(changed) { _, new in new } }
+  static func == (a: Self, b: Self) -> Bool {
+    a.first == b.first && a.changed.count == b.changed.count && a.changed.allSatisfy { b.changed[$0.key] == $0.value }
+  }
+
+  var all: [String: String] { first.merging(changed.lazy.map { ($0.key, $0.value) }) { _, new in new } }
 
   mutating func replaceAll(by new: [String: String]) {
     self = SettingValues(first)

@@ -15,7 +15,9 @@ package struct Settings: Sendable {
   /// Of all names and values.
   package var bytes: Int { values.bytes }
   /// Those of the current transaction; nil between transactions, when they are what the next one begins with.
-  private(set) var characteristics: TransactionCharacteristics?
+  private(set) var characteristics: TransactionCharacteristics? {
+    didSet { derive() }
+  }
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
   package var format: FormatSettings { box.parts.format }
   package var clientEncoding: ClientEncoding { box.parts.clientEncoding }
@@ -41,7 +43,6 @@ package struct Settings: Sendable {
   /// How far in the past queries may read; the second is for read-only transactions alone, as in YugabyteDB.
   private var readStaleness = 0
   private var followerStaleness = 0
-  package var stalenessMilliseconds: Int { readStaleness > 0 ? readStaleness : isReadOnly ? followerStaleness : 0 }
   package private(set) var isHomeRegionOnly = false
   /// `apus.optimize`.
   package private(set) var optimizes = true
@@ -54,9 +55,6 @@ package struct Settings: Sendable {
   package private(set) var isReplica = false
   /// `standard_conforming_strings`.
   package private(set) var hasStandardStrings = true
-  /// Stands for all that binding depends on: plans of another generation are stale. Settings that return to earlier values get the earlier
-  /// generation back, so a transaction that sets a role keeps the plans on both sides.
-  package var generation: Int { box.parts.bindings.number &+ functionNumber }
   private var functionNumber = 0
   /// Whether the cluster was a standby when the transaction began.
   package var isOnStandby = false {
@@ -64,6 +62,7 @@ package struct Settings: Sendable {
       guard isOnStandby != oldValue else { return }
       changeCount += 1
       builtInChangeCount += 1
+      derive()
     }
   }
   /// Counts all changes.
@@ -80,10 +79,31 @@ package struct Settings: Sendable {
       guard function != oldValue else { return }
       functionNumber = function == FunctionContext() ? 0 : function.hashValue >> 2
       changeCount += 1
+      derive()
     }
   }
+
+  // Each statement asks for these many times. They are stored, because another module copies the settings to call a getter.
+
   /// `current_user`: the role whose privileges count.
-  package var role: RoleID { role(in: function) }
+  package private(set) var role = RoleID.superuser
+  /// Stands for all that binding depends on: plans of another generation are stale. Settings that return to earlier values get the earlier
+  /// generation back, so a transaction that sets a role keeps the plans on both sides.
+  package private(set) var generation = 0
+  package private(set) var currentCharacteristics = TransactionCharacteristics()
+  package private(set) var isReadOnly = false
+  package private(set) var stalenessMilliseconds = 0
+  package private(set) var hasReadTime = false
+  /// Whether the client's encoding is another one than the server's.
+  package private(set) var convertsText = false
+
+  private mutating func derive() {
+    role = role(in: function)
+    generation = box.parts.bindings.number &+ functionNumber
+    currentCharacteristics = characteristics ?? defaultCharacteristics
+    isReadOnly = isOnStandby || currentCharacteristics.isReadOnly
+    stalenessMilliseconds = readStaleness > 0 ? readStaleness : isReadOnly ? followerStaleness : 0
+  }
 
   package func role(in function: FunctionContext) -> RoleID { function.role ?? chosenRole ?? sessionRole }
 
@@ -121,9 +141,6 @@ package struct Settings: Sendable {
 
   /// What RESET sets. A name of the client's own stays known, with an empty value.
   private func resetValue(_ key: String) -> String { initial[key] ?? SettingCatalog.byName[key]?.initial ?? "" }
-
-  package var currentCharacteristics: TransactionCharacteristics { characteristics ?? defaultCharacteristics }
-  package var isReadOnly: Bool { isOnStandby || currentCharacteristics.isReadOnly }
 
   /// Equal for two sessions whose settings give the same plans.
   package var planningValues: [String] {
@@ -397,6 +414,7 @@ package struct Settings: Sendable {
       Binding(
         sessionRole: sessionRole, chosenRole: chosenRole, user: roles.current.name, path: writtenPath,
         rules: box.parts.rules.number))
+    derive()
   }
 
   package static func isOfTrace(_ key: String) -> Bool { key == traceKey || key == traceStateKey }
@@ -420,6 +438,7 @@ package struct Settings: Sendable {
     if current("client_encoding") != clientEncoding.name {
       parts.clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
     }
+    convertsText = clientEncoding.converts
     format.search = SearchSettings(current)
     hasStandardStrings = current("standard_conforming_strings") != "off"
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
@@ -445,6 +464,7 @@ package struct Settings: Sendable {
     logMinDurationMilliseconds = SettingParser.base(current("log_min_duration_statement"), .milliseconds)
     copyRowsPerTransaction = Int(current("apus.copy_rows_per_transaction")) ?? 0
     parts.readTime = current("apus.read_time").isEmpty ? nil : current("apus.read_time")
+    hasReadTime = readTime != nil
     isHomeRegionOnly = current("apus.home_region_only") == "on"
     readStaleness = SettingParser.base(current("apus.read_staleness"), .milliseconds)
     followerStaleness =

@@ -14,7 +14,7 @@ import Testing
       switch Int.random(in: 0..<40, using: &random) {
       case 0..<10: #expect(small.updateValue(step, forKey: key) == model.updateValue(step, forKey: key))
       case 10..<20:
-        small[key, default: -1] += step
+        small.change(key, default: -1) { $0 += step }
         model[key, default: -1] += step
       case 20..<28:
         small[key]? += 1

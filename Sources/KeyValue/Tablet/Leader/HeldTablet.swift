@@ -39,18 +39,36 @@ package struct HeldTablet {
     else { return nil }
   }
 
+  /// Locks the keys that have a row.
+  /// - Parameter rows: gets these rows. The answer has none.
+  package func lock(_ lock: KeyLock, into rows: inout [LockedRow]) -> MutateAnswer? {
+    guard let target = target(lock.relation.id, lock.schemaVersion),
+      KeySelection.points(lock.keys).isWithin(target.bounds),
+      let reader = reader(locking: lock.keys, lock.locking, in: target)
+    else { return nil }
+    var byteCount = 0
+    do throws(MVCCError) {
+      for key in lock.keys {
+        guard let row = try reader.get(key, at: .max, columns: lock.wantsRows ? nil : []) else { continue }
+        byteCount += row.sizeEstimate
+        guard byteCount <= target.limits.memoryMax else { return nil }
+        var version = RowVersion.seen
+        if let mark = lock.locking.tellsVersionsSince, try reader.hasOwnWrite(of: key, after: mark.sequence) {
+          version = .own
+        }
+        rows.append(LockedRow(lock.wantsRows ? row : [], at: key, version: version))
+      }
+    } catch { return nil }
+    let keys = lock.locking.policy == .waitOnly ? [] : rows.count == lock.keys.count ? lock.keys : rows.map(\.key)
+    return keep(.none, locking: keys, lock.locking.strength, writing: [], in: target)
+  }
+
   /// Locks and returns the rows of a read.
   /// - Parameter source: yields the primary keys that take the place of the read's selection.
   package func lock(_ read: TableRead, _ locking: RowLocking, keysFrom source: TableRead?) -> MutateAnswer? {
-    guard locking.keptKey == nil, locking.probe == nil, locking.order.isEmpty, read.isCheap,
-      let target = target(read.table, read.schemaVersion),
-      var keys = keys(of: read, or: source, in: target),
-      // A lock on a key alone does not conflict with a prepared writer, whose commit the read has to see.
-      leader.readTimeAtOnce(context.readTime, of: .points(keys), for: context.id) != nil,
-      areFree(keys, locking.strength, isRead: true), areUnchanged(keys, target)
+    guard read.isCheap, let target = target(read.table, read.schemaVersion),
+      var keys = keys(of: read, or: source, in: target), let reader = reader(locking: keys, locking, in: target)
     else { return nil }
-    let overlay = leader.overlay(over: keys, of: known)
-    let reader = RowReader(store: store, codec: target.codec, historyCutoff: .zero, overlay: overlay)
     let result: MutationResult
     do throws(MVCCError) {
       if keys.count > 1 {
@@ -115,6 +133,17 @@ package struct HeldTablet {
 
   private func target(_ relation: TableID, _ version: UInt32) -> WriteTarget? {
     if case .success(let target) = leader.target(of: relation, version: version, in: context) { target } else { nil }
+  }
+
+  /// Nil unless the transaction can lock these keys now, and read their newest versions.
+  private func reader(locking keys: [[UInt8]], _ locking: RowLocking, in target: WriteTarget) -> RowReader? {
+    guard locking.keptKey == nil, locking.probe == nil, locking.order.isEmpty,
+      // A lock on a key alone does not conflict with a prepared writer, whose commit the read has to see.
+      leader.readTimeAtOnce(context.readTime, of: .points(keys), for: context.id) != nil,
+      areFree(keys, locking.strength, isRead: true), areUnchanged(keys, target)
+    else { return nil }
+    let overlay = leader.overlay(over: keys, of: known)
+    return RowReader(store: store, codec: target.codec, historyCutoff: .zero, overlay: overlay)
   }
 
   private func evaluate(_ mutation: TableMutation, at keys: [[UInt8]], in target: WriteTarget) -> EvaluatedMutation? {

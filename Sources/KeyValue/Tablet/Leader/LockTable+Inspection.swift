@@ -123,9 +123,9 @@ extension LockTable {
     }
     for (owner, taken) in taken {
       precondition(
-        zip(taken, taken.dropFirst()).allSatisfy { $0.statement < $1.statement },
+        zip(taken, taken.dropFirst()).allSatisfy { $0.statement <= $1.statement },
         "the way back of owner \(owner) is out of order")
-      for lock in taken.flatMap(\.locks) {
+      for lock in taken {
         precondition(
           held[owner]?.contains(HashedKey(lock.key)) == true, "owner \(owner) could give back what it does not hold")
       }

@@ -4,34 +4,33 @@ import Schema
 
 /// Which statement took which lock, so that an owner can go back to a savepoint, here or at another leader.
 extension LockTable {
-  /// The locks that a statement took, or made stronger, in this order.
+  /// A lock that a statement took, or made stronger.
   struct Taken: Sendable {
     var statement: UInt32
-    /// With how strongly the owner held the key before; nil if it did not.
-    var locks: [(key: [UInt8], before: RowLockStrength?)]
+    var key: [UInt8]
+    /// How strongly the owner held the key before; nil if it did not.
+    var before: RowLockStrength?
   }
 
   mutating func note(
     _ keys: some Collection<[UInt8]>, before: RowLockStrength?, takenBy statement: UInt32, of owner: Owner
   ) {
-    Self.note(keys, before: before, takenBy: statement, in: &taken[owner, default: []])
+    taken.change(owner, default: []) { Self.note(keys, before: before, takenBy: statement, in: &$0) }
   }
 
   private static func note(
     _ keys: some Collection<[UInt8]>, before: RowLockStrength?, takenBy statement: UInt32, in all: inout [Taken]
   ) {
     if all.isEmpty { all.reserveCapacity(8) }
-    // Parts of a load overlap, but hardly ever more than a few.
-    var place = all.endIndex
-    while place > 0, all[place - 1].statement > statement { place -= 1 }
-    if place < all.endIndex, before != nil {
-      // A later statement may have the key, so there is no telling what going back would leave: everything stays.
-      all = []
-    } else if place > 0, all[place - 1].statement == statement {
-      for key in keys { all[place - 1].locks.append((key, before)) }
-    } else {
-      all.insert(Taken(statement: statement, locks: keys.map { ($0, before) }), at: place)
+    guard all.last?.statement ?? 0 > statement else {
+      for key in keys { all.append(Taken(statement: statement, key: key, before: before)) }
+      return
     }
+    // A later statement may have the key, so there is no telling what going back would leave: everything stays.
+    guard before == nil else { return all = [] }
+    // Parts of a load overlap.
+    let place = all.lastIndex { $0.statement <= statement }.map { $0 + 1 } ?? 0
+    all.insert(contentsOf: keys.map { Taken(statement: statement, key: $0, before: nil) }, at: place)
   }
 
   /// The owner goes back to where it was after a statement, as far as its requests named theirs. None of later statements
@@ -45,8 +44,7 @@ extension LockTable {
   package func keys(of owner: Owner, takenAfter statement: UInt32) -> [[UInt8]] {
     let steps = taken[owner] ?? []
     let first = steps.lastIndex { $0.statement <= statement }.map { $0 + 1 } ?? 0
-    return steps[first...].flatMap { $0.locks.map(\.key) }
-      + ranges(of: owner).filter { $0.statement ?? 0 > statement }.flatMap(\.keys)
+    return steps[first...].map(\.key) + ranges(of: owner).filter { $0.statement ?? 0 > statement }.flatMap(\.keys)
   }
 
   /// Gives back those of the keys that the owner holds by this statement alone, its last one.
@@ -65,12 +63,12 @@ extension LockTable {
     var freed: [[UInt8]] = []
     while let last = all.last, last.statement > statement {
       all.removeLast()
-      for lock in last.locks.reversed() where isMeant(lock.key) {
-        restore(lock.key, to: lock.before, of: owner)
-        freed.append(lock.key)
+      if isMeant(last.key) {
+        restore(last.key, to: last.before, of: owner)
+        freed.append(last.key)
+      } else {
+        kept.append(last)
       }
-      let left = last.locks.filter { !isMeant($0.key) }
-      if !left.isEmpty { kept.append(Taken(statement: last.statement, locks: left)) }
     }
     all += kept.reversed()
     taken[owner] = all
@@ -123,12 +121,10 @@ extension LockTable {
     for key in held[owner, default: []].map(\.bytes) { strengths[key] = strength(of: owner, on: key) }
     var grants: [Grant] = []
     for step in (taken[owner] ?? []).reversed() {
-      for (key, before) in step.locks.reversed() {
-        if let strength = strengths[key] {
-          grants.append(Grant(key: key, strength: strength, statement: step.statement))
-        }
-        strengths[key] = before
+      if let strength = strengths[step.key] {
+        grants.append(Grant(key: step.key, strength: strength, statement: step.statement))
       }
+      strengths[step.key] = step.before
     }
     let lasting = strengths.map { Grant(key: $0.key, strength: $0.value) }
     let ofRanges = ranges(of: owner).flatMap { range in

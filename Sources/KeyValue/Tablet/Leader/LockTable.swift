@@ -228,7 +228,7 @@ package struct LockTable: Sendable {
   mutating func take(_ key: [UInt8], _ strength: RowLockStrength, _ owner: Owner, _ statement: UInt32?) {
     let hashed = HashedKey(key)
     let before = locks[hashed, default: Lock()].hold(strength, by: owner)
-    if before == nil { held[owner, default: []].insert(hashed) }
+    if before == nil { held.change(owner, default: []) { $0.insert(hashed) } }
     if let statement, before.map({ $0 < strength }) ?? true {
       note(CollectionOfOne(key), before: before, takenBy: statement, of: owner)
     }

@@ -80,7 +80,7 @@ final class OpenTransaction {
 
   func add(_ writes: [DocumentWrite], statement: UInt32, tellsDeletes: Bool) {
     for write in writes where write.fate != .kept {
-      ends?[StorageID(startOf: write.documentKey), default: []].insert(write.fate)
+      ends?.change(StorageID(startOf: write.documentKey), default: []) { $0.insert(write.fate) }
     }
     overlay.put(writes, statement: statement, tellsDeletes: tellsDeletes)
   }

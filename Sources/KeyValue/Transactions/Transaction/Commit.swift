@@ -175,7 +175,9 @@ struct Commit {
     }
   }
 
-  private func named(_ tablets: [TabletID]) -> [Participant] { participants.filter { tablets.contains($0.tablet.id) } }
+  private func named(_ tablets: [TabletID]) -> [Participant] {
+    tablets.count == participants.count ? participants : participants.filter { tablets.contains($0.tablet.id) }
+  }
 
   private var summaries: [CommitCoordinator.Participant] {
     participants.map {

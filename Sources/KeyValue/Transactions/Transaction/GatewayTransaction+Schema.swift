@@ -12,9 +12,10 @@ import Values
 
 /// Changes of the catalog as part of a transaction (the page of `Catalog` has the design).
 extension GatewayTransaction {
-  package var catalog: CatalogSnapshot {
-    let newest = gateway.catalog
-    return followsNewestCatalog && !changesSchema ? newest : ownView(of: newest)
+  package var catalog: CatalogSnapshot { view(of: gateway.catalog) }
+
+  func view(of newest: CatalogSnapshot) -> CatalogSnapshot {
+    followsNewestCatalog && !changesSchema ? newest : ownView(of: newest)
   }
 
   @inline(never)
@@ -42,6 +43,7 @@ extension GatewayTransaction {
   }
 
   package var seesOwnCatalog: Bool {
+    if followsNewestCatalog, !changesSchema { return false }
     let newest = gateway.catalog
     return state.withLock { $0.schema.isChanged || catalogTime($0, newest) != nil } || !newerIndexes(in: newest).isEmpty
   }
@@ -282,16 +284,24 @@ extension GatewayTransaction {
   ///   one has written to it, or seen its rows. (A snapshot that is only just younger than the plan to empty a table may have
   ///   found them yet.)
   func table(_ id: TableID, version: UInt32) throws(SQLError) -> TableDescriptor {
-    if hasLostChanges { throw .transactionLost }
     let table: TableDescriptor
     do throws(SQLError) {
       table = try gateway.table(id, version: version, in: catalog)
     } catch {
+      if hasLostChanges { throw .transactionLost }
       if error.state == .undefinedTable, !changesSchema, let newer = gateway.catalog.tables[id] {
         throw Self.tooNew(newer)
       }
       throw error
     }
+    try requireUsable(table)
+    return table
+  }
+
+  /// The checks of `table(_:version:)`, for a table of the transaction's catalog.
+  func requireUsable(_ table: TableDescriptor) throws(SQLError) {
+    let id = table.id
+    if hasLostChanges { throw .transactionLost }
     if options.isolation > .readCommitted || options.readTime != nil { try requireSameTable(as: table) }
     let known = state.withLock { state in
       if options.isolation > .readCommitted { state.relations.note(table.storage, of: id) }
@@ -310,7 +320,6 @@ extension GatewayTransaction {
       throw Self.tooNew(table)
     }
     try requireAttachedRows(of: table, readsNewest: false)
-    return table
   }
 
   /// - Throws: 40001 where the transaction sees a partition in today's table whose rows came there after its snapshot.

@@ -130,10 +130,24 @@ package final class GatewayTransaction: Transaction {
     state.withLock { $0.participants.epoch(in: tablet) }.map { TransactionReference(id: id, epoch: $0) }
   }
 
+  package func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow] {
+    if let rows = LeaderCall.lock(lock, in: self) { return rows }
+    return try await lock.rows(
+      in: lock.isNewest
+        ? requestNewest(lock.read, lock.locking, deadline: deadline)
+        : read(lock.read, locking: lock.locking, at: nil, deadline: deadline))
+  }
+
   package func readNewest(
     _ read: TableRead, locking: RowLocking, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
     if let locked = LeaderCall.lock(read, locking, isNewest: true, in: self) { return ListedBatches(locked.returned) }
+    return try await requestNewest(read, locking, deadline: deadline)
+  }
+
+  private func requestNewest(_ read: TableRead, _ locking: RowLocking, deadline: Deadline?) async throws(SQLError)
+    -> any RowBatches
+  {
     let table = try await newestTable(of: read, deadline: deadline)
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     return try await lock(read, locking, table, shares, isNewest: true, deadline: deadline)
@@ -211,16 +225,15 @@ package final class GatewayTransaction: Transaction {
   }
 
   package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
-    var left = mutations[...]
-    while let next = left.first {
-      if LeaderCall.write(next, in: self) != nil {
-        left.removeFirst()
-      } else if left.count > 1, case let batch = try BatchWrite(startOf: left, in: self), batch.count > 1 {
+    var left = mutations.dropFirst(LeaderCall.write(startOf: mutations[...], in: self))
+    while !left.isEmpty {
+      if left.count > 1, case let batch = try BatchWrite(startOf: left, in: self), batch.count > 1 {
         try await batch.run(deadline: deadline)
         left.removeFirst(batch.count)
       } else {
         _ = try await request(left.removeFirst(), early: nil, deadline: deadline)
       }
+      left.removeFirst(LeaderCall.write(startOf: left, in: self))
     }
   }
 

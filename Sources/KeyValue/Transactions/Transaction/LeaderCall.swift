@@ -11,10 +11,19 @@ import Values
 /// Each function returns nil, with nothing done, wherever a request would wait or fail, or is needed for another reason.
 struct LeaderCall {
   private let transaction: GatewayTransaction
+  /// The node's catalog, and the transaction's view of it.
+  private let newest: CatalogSnapshot
   private let catalog: CatalogSnapshot
-  private let relation: TableDescriptor
+  private let placed: PlacedRelation
   private let tablet: TabletID
   private let host: TabletHost
+
+  /// - Returns: how many of the first mutations it has made.
+  static func write(startOf mutations: ArraySlice<TableMutation>, in transaction: GatewayTransaction) -> Int {
+    let all = mutations.span
+    for place in all.indices where write(all[place], in: transaction) == nil { return place }
+    return all.count
+  }
 
   /// - Parameter source: yields the primary keys that take the place of the mutation's selection.
   static func write(_ given: TableMutation, keysFrom source: TableRead? = nil, in transaction: GatewayTransaction)
@@ -22,11 +31,10 @@ struct LeaderCall {
   {
     guard
       let call = LeaderCall(
-        on: given.table, version: given.schemaVersion, in: transaction,
-        at: { source?.selection.firstKey ?? given.firstKey(in: $0) }), !given.needsCatalog,
-      (try? transaction.table(of: given)) != nil
+        on: given.table, version: given.schemaVersion, using: given.filterColumns, in: transaction,
+        at: { source?.selection.firstKey ?? given.firstKey(in: $0) }), !given.needsCatalog
     else { return nil }
-    let recordsSteps = transaction.gateway.catalog.recordsSteps(of: call.relation)
+    let recordsSteps = call.newest.recordsSteps(of: call.relation)
     let selection = given.selection
     var searches = given.hasFoundKeys
     if case .ranges? = selection { searches = true }
@@ -43,6 +51,21 @@ struct LeaderCall {
     return result
   }
 
+  static func lock(_ lock: KeyLock, in transaction: GatewayTransaction) -> [LockedRow]? {
+    guard
+      let call = LeaderCall(
+        on: lock.relation.id, version: lock.relation.version, using: lock.columns, in: transaction,
+        at: { _ in lock.keys.first }), lock.schemaVersion == lock.relation.version
+    else { return nil }
+    var rows: [LockedRow] = []
+    let result = call.lock(.points(lock.keys), lock.locking, keysFrom: nil, isNewest: lock.isNewest) {
+      .lock(lock.read, lock.locking)
+    } work: {
+      $0.lock(lock, into: &rows)
+    }
+    return result == nil ? nil : rows
+  }
+
   /// - Parameter isNewest: whether it sees what is committed now, whatever the transaction's snapshot is.
   static func lock(
     _ read: TableRead, _ locking: RowLocking, keysFrom source: TableRead? = nil, isNewest: Bool = false,
@@ -50,34 +73,27 @@ struct LeaderCall {
   ) -> MutationResult? {
     guard
       let call = LeaderCall(
-        on: read.table, version: read.schemaVersion, in: transaction, at: { _ in (source ?? read).selection.firstKey }),
-      !read.needsCatalog, (try? transaction.table(of: read)) != nil,
+        on: read.table, version: read.schemaVersion, using: read.columnsUsed, in: transaction,
+        at: { _ in (source ?? read).selection.firstKey }), !read.needsCatalog,
       // Rows that fail its condition are not locked, so a serializable transaction would have to know their keys.
       source == nil || transaction.options.isolation != .serializable
     else { return nil }
-    if isNewest {
-      guard (try? transaction.requireAttachedRows(of: call.relation, readsNewest: true)) != nil else { return nil }
-    } else if locking.strength == .update, call.relation.keyLayout.hasProxyLocks {
-      // `LockedReferences` has more to lock.
-      return nil
-    }
-    let result = call.run(over: read.selection, keysFrom: source, writes: false, searches: true, isNewest: isNewest) {
+    return call.lock(read.selection, locking, keysFrom: source, isNewest: isNewest) {
       .lock(read, locking)
     } work: {
       $0.lock(read, locking, keysFrom: source)
     }
-    if result != nil, !locking.onlyLooks(at: read.selection, isNewest: isNewest) {
-      call.note(reading: read.selection, of: call.relation)
-    }
-    return result
   }
 
   /// Nil unless the tablet of the first key lives on this loop, and no change of the relation is in the way.
+  /// - Parameter columns: those that the statement reads. A snapshot has to have them.
   private init?(
-    on id: TableID, version: UInt32, in transaction: GatewayTransaction, at firstKey: (TableDescriptor) -> [UInt8]?
+    on id: TableID, version: UInt32, using columns: @autoclosure () -> [Int], in transaction: GatewayTransaction,
+    at firstKey: (TableDescriptor) -> [UInt8]?
   ) {
-    let catalog = transaction.catalog
     let router = transaction.router
+    let newest = router.catalog.current
+    let catalog = transaction.view(of: newest)
     guard transaction.options.readTime == nil, !transaction.isHomeRegionOnly,
       catalog.clusterVersion >= ClusterVersion.blindWrites, let placed = catalog.placed(id),
       placed.relation.version == version, !placed.hasDeadKeys,
@@ -85,13 +101,34 @@ struct LeaderCall {
       case let host = router.tablets.host(of: tablet), host.loop.isCurrent,
       host.onOwnLoop(with: tablet, { $0.leads($1) }), !Task.isCancelled,
       !router.runtime.faults.perturb("carry out a statement in steps"),
-      transaction.gateway.isWritable(id, by: transaction)
+      transaction.gateway.isWritable(id, by: transaction), (try? transaction.requireUsable(placed.relation)) != nil,
+      (try? transaction.requireSnapshot(has: columns(), of: placed.relation)) != nil
     else { return nil }
     self.transaction = transaction
+    self.newest = newest
     self.catalog = catalog
     self.tablet = tablet
     self.host = host
-    relation = placed.relation
+    self.placed = placed
+  }
+
+  private var relation: TableDescriptor { _read { yield placed.relation } }
+
+  private func lock(
+    _ selection: KeySelection, _ locking: RowLocking, keysFrom source: TableRead?, isNewest: Bool,
+    request: () -> MutateRequest.Payload, work: (HeldTablet) -> MutateAnswer?
+  ) -> MutationResult? {
+    if isNewest {
+      guard (try? transaction.requireAttachedRows(of: relation, readsNewest: true)) != nil else { return nil }
+    } else if locking.strength == .update, relation.keyLayout.hasProxyLocks {
+      // `LockedReferences` has more to lock.
+      return nil
+    }
+    let result = run(
+      over: selection, keysFrom: source, writes: false, searches: true, isNewest: isNewest, request: request, work: work
+    )
+    if result != nil, !locking.onlyLooks(at: selection, isNewest: isNewest) { note(reading: selection, of: relation) }
+    return result
   }
 
   /// - Parameters:
@@ -111,7 +148,6 @@ struct LeaderCall {
     }
     let isolation = isNewest ? .readCommitted : transaction.options.isolation
     let usesSnapshot = !isNewest && (searches || isolation != .readCommitted)
-    let newest = transaction.gateway.catalog
     // The lock keeps the transaction's other statements out, so the call needs no place among the running ones.
     let result = transaction.state.withLock { state -> MutationResult? in
       guard var context = state.contextOfCall(in: tablet, of: transaction.id, isolation, newest),
@@ -124,10 +160,13 @@ struct LeaderCall {
         else { return nil }
         context.readTime = state.snapshot.time
       }
-      guard let descriptor = catalog.tablets[tablet],
+      // Only the first statement in a tablet needs its descriptor.
+      let descriptor = context.epoch == nil ? catalog.tablets[tablet] : nil
+      guard context.epoch != nil || descriptor != nil,
         let answer = host.call(tablet, about: relation.id, for: context, as: request, work)
       else { return nil }
-      state.note(answer, to: context, in: descriptor, using: relation, writes: writes)
+      if let descriptor { state.participants.join(descriptor) }
+      state.note(answer, to: context, in: tablet, using: relation, writes: writes)
       return answer.result
     }
     guard let result else { return nil }
@@ -158,16 +197,17 @@ extension GatewayTransaction.State {
   }
 
   fileprivate mutating func note(
-    _ answer: MutateAnswer, to context: TransactionContext, in tablet: TabletDescriptor,
+    _ answer: MutateAnswer, to context: TransactionContext, in tablet: TabletID,
     using relation: TableDescriptor, writes: Bool
   ) {
     precondition(answer.rest == nil, "a call has left rows")
     statements.noteCall(context.statement)
     lastRead = context.readTime ?? lastRead
     if writes { relations.note(writing: relation, by: context.statement) }
-    note(using: relation.id, writes: writes, in: tablet, by: context.statement)
-    let isKnown = participants.note(answer, to: context, in: tablet.id)
-    precondition(isKnown, "a call of \(context.id) has begun a second epoch in \(tablet.id)")
+    relations.note(using: relation.id, writes: writes, by: context.statement)
+    participants.touch(relation.id, writes: writes, in: tablet)
+    let isKnown = participants.note(answer, to: context, in: tablet)
+    precondition(isKnown, "a call of \(context.id) has begun a second epoch in \(tablet)")
   }
 }
 

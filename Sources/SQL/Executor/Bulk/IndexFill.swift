@@ -47,8 +47,7 @@ package struct IndexFill: Sendable {
     }
     let keys = table.allKeys.asRanges.flatMap(ranges.intersection)
     limits.spillSources?.add(.ranges(keys), in: transaction.catalog)
-    var maker = IndexEntries(of: index, on: table)
-    maker.models = try await models(partition: partition)
+    let maker = IndexEntries(of: index, on: table, by: try await models(partition: partition))
     let scope = partition.map { PartitionScope(numbers: [$0]) } ?? table.scope(of: index)
     for range in ranges {
       var scan = WholeScan(

@@ -126,8 +126,8 @@ final class JoinLocker: RowLocker {
     locking.tellsVersionsSince = beginning
     var newest: [[UInt8]: LockedRow] = [:]
     for answer in try await executor.read(read, locking: locking).all() {
-      let locked = LockedRow(answer, of: table)
-      newest[try table.documentKey(for: locked.row)] = locked
+      let locked = try LockedRow(answer, of: table)
+      newest[locked.key] = locked
     }
     return zip(rows, keys).compactMap { given, key in
       guard let locked = newest[key], locked.version != .own else { return nil }

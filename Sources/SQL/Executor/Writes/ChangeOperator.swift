@@ -271,9 +271,7 @@ final class ChangeOperator: WriteOperator {
     for kind in compiled.kinds {
       let operation = try RowOperation(
         kind.operation, on: compiled.table, assigned: kind.assigned, checks: kind.checks, executor)
-      operation.returning = plan.returning.map {
-        RowProgram($0.expressions, $0.subqueries, behind: plan.width, executor)
-      }
+      operation.returning = compiled.returning.map { RowProgram($0, executor) }
       operations.append(operation)
     }
     return operations
@@ -284,7 +282,7 @@ final class ChangeOperator: WriteOperator {
       isMatched: planned.isMatched, condition: planned.condition.map { program($0.conjuncts) }, action: .nothing)
     guard let operation = operations.first(where: { $0.kind == planned.action.operation }) else { return clause }
     func assigning(_ assignments: [Assignment]) -> AssignmentProgram {
-      AssignmentProgram(assignments, of: plan.table, plan.subqueries, behind: plan.width, executor)
+      AssignmentProgram(.init(assignments, of: plan.table, plan.subqueries, behind: plan.width), executor)
     }
     switch planned.action {
     case .nothing: break

@@ -60,7 +60,9 @@ final class CompiledInsert: Sendable {
   let rows: RowMaker.Compiled
   /// The columns that `ON CONFLICT DO UPDATE` sets; nil without that clause.
   let assigned: [Int]?
-  let failsOnConflict: Bool
+  let returning: RowProgram.Compiled?
+  /// Nil without `ON CONFLICT`.
+  let conflicts: ConflictResolver.Compiled?
   /// Whether a value or a default calls a function of a user.
   let callsRoutines: Bool
   /// Whether a leader may take the statement once its rows are made.
@@ -71,7 +73,10 @@ final class CompiledInsert: Sendable {
     table = plan.table
     rows = RowMaker.Compiled(plan.table, subqueries: plan.subqueries)
     assigned = if case .update(let assignments, _) = plan.onConflict { assignments.map(\.column) } else { nil }
-    failsOnConflict = if case .fail = plan.onConflict { true } else { false }
+    returning = plan.returning.map {
+      RowProgram.Compiled($0.expressions, $0.subqueries, behind: plan.table.columns.count)
+    }
+    conflicts = ConflictResolver.Compiled(plan)
     callsRoutines =
       switch plan.source {
       case .values(let rows): plan.table.hasRoutineDefaults && rows.joined().contains(where: \.callsRoutine)
@@ -95,6 +100,7 @@ final class CompiledChange: Sendable {
   /// In the order in which their statement triggers fire.
   let kinds: [Kind]
   let rows: RowMaker.Compiled
+  let returning: RowProgram.Compiled?
   /// Set where the tablets can make the change.
   let direct: TabletChange.Compiled?
   /// Whether it is a join that changes a view as a table is changed.
@@ -109,6 +115,7 @@ final class CompiledChange: Sendable {
       }
     }
     rows = RowMaker.Compiled(plan.table, subqueries: plan.subqueries)
+    returning = plan.returning.map { RowProgram.Compiled($0.expressions, $0.subqueries, behind: plan.width) }
     direct = plan.direct.flatMap { TabletChange.Compiled($0, of: plan) }
     joinsLockedView =
       plan.isJoined && !plan.table.isStored

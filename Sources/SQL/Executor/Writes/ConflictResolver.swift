@@ -4,6 +4,7 @@ import Keys
 import Operations
 import Plan
 import Schema
+import Synchronization
 import Values
 
 /// `ON CONFLICT`. Each proposed row meets the stored rows as those before it have left them.
@@ -11,10 +12,49 @@ import Values
 /// It looks for a conflict, and inserts the row if there is none. If another transaction has taken one of its keys in between, the
 /// insert is rolled back and the row looks again.
 final class ConflictResolver {
+  /// What follows from the plan.
+  final class Compiled: Sendable {
+    private let plan: InsertPlan
+    /// Those of the arbiter's constraints.
+    fileprivate let names: [String]
+    /// As in PostgreSQL, that is an error once a row has met no conflict in the keys before it.
+    fileprivate let hasDeferrableKey: Bool
+    fileprivate let condition: RowProgram.Compiled?
+    /// Nil for `DO NOTHING`.
+    fileprivate let assignments: AssignmentProgram.Compiled?
+    /// That of the last execution. A newer catalog may have other indexes.
+    private let known = Mutex<Arbiter?>(nil)
+
+    /// Nil without `ON CONFLICT`.
+    init?(_ plan: InsertPlan) {
+      let width = 2 * plan.table.columns.count
+      switch plan.onConflict {
+      case .fail: return nil
+      case .doNothing:
+        condition = nil
+        assignments = nil
+      case .update(let own, let filter):
+        condition = filter.map { RowProgram.Compiled($0.conjuncts, plan.subqueries, behind: width) }
+        assignments = AssignmentProgram.Compiled(own, of: plan.table, plan.subqueries, behind: width)
+      }
+      self.plan = plan
+      names = plan.arbiter.names(in: plan.table)
+      hasDeferrableKey = plan.arbiter.indexes.contains(where: \.deferral.isDeferrable)
+    }
+
+    fileprivate func arbiter(of writes: TableWrites) throws(SQLError) -> Arbiter {
+      if let arbiter = known.withLock({ $0 }), arbiter.writes === writes { return arbiter }
+      let arbiter = try Arbiter(
+        hasPrimaryKey: plan.arbiter.hasPrimaryKey,
+        indexes: plan.arbiter.indexes.prefix { !$0.deferral.isDeferrable }.map(\.relation), action: plan.onConflict,
+        assignsPrimaryKey: plan.arbiter.assignsPrimaryKey, of: writes)
+      known.withLock { $0 = arbiter }
+      return arbiter
+    }
+  }
+
+  private let compiled: Compiled
   private let arbiter: Arbiter
-  private let names: [String]
-  /// As in PostgreSQL, that is an error once a row has met no conflict in the keys before it.
-  private let hasDeferrableKey: Bool
   private let insert: RowOperation
   private let update: (operation: RowOperation, condition: RowProgram?, assignments: AssignmentProgram)?
   private let writer: RowWriter
@@ -31,29 +71,25 @@ final class ConflictResolver {
   private static let attemptsMax = 100
 
   init(
-    _ plan: InsertPlan, insert: RowOperation, update: RowOperation?, _ writer: RowWriter, _ store: RowStore,
+    _ compiled: Compiled, insert: RowOperation, update: RowOperation?, _ writer: RowWriter, _ store: RowStore,
     _ executor: Executor
   ) throws(SQLError) {
     (self.insert, self.writer, self.store) = (insert, writer, store)
+    self.compiled = compiled
     hasParts = try executor.writingStatement.hasParts
-    let indexes = plan.arbiter.indexes.prefix { !$0.deferral.isDeferrable }
-    hasDeferrableKey = indexes.count < plan.arbiter.indexes.count
-    arbiter = try Arbiter(
-      hasPrimaryKey: plan.arbiter.hasPrimaryKey, indexes: indexes.map(\.relation), action: plan.onConflict,
-      assignsPrimaryKey: plan.arbiter.assignsPrimaryKey,
-      of: store.writes)
-    names = plan.arbiter.names(in: plan.table)
+    arbiter = try compiled.arbiter(of: store.writes)
     isReadCommitted = store.keyValues.base.options.isolation == .readCommitted
-    guard let update, case .update(let assignments, let filter) = plan.onConflict else {
+    guard let update, let assignments = compiled.assignments else {
       self.update = nil
       return
     }
-    let width = 2 * plan.table.columns.count
     self.update = (
-      update, filter.map { RowProgram($0.conjuncts, plan.subqueries, behind: width, executor) },
-      AssignmentProgram(assignments, of: plan.table, plan.subqueries, behind: width, executor)
+      update, compiled.condition.map { RowProgram($0, executor) }, AssignmentProgram(assignments, executor)
     )
   }
+
+  private var names: [String] { compiled.names }
+  private var hasDeferrableKey: Bool { compiled.hasDeferrableKey }
 
   func store(_ rows: [Row]) async throws(SQLError) {
     if rows.count > 1, writer.windowRows > 1, !hasDeferrableKey, !hasParts || update == nil {

@@ -111,7 +111,8 @@ struct Conflicts {
 }
 
 /// The keys by which rows of a table are duplicates of each other.
-struct Arbiter {
+final class Arbiter: Sendable {
+  let writes: TableWrites
   let table: TableDescriptor
   let hasPrimaryKey: Bool
   let hasExclusion: Bool
@@ -127,6 +128,7 @@ struct Arbiter {
     hasPrimaryKey: Bool, indexes relations: [TableID], action: ConflictAction, assignsPrimaryKey: Bool,
     of writes: TableWrites
   ) throws(SQLError) {
+    self.writes = writes
     (table, self.hasPrimaryKey) = (writes.table, hasPrimaryKey)
     if case .update(let assignments, _) = action {
       let namesKey = assignsPrimaryKey || assignments.contains { writes.lockingColumns.contains($0.column) }
@@ -174,8 +176,8 @@ struct Arbiter {
 
 extension TableDescriptor {
   /// An entry of a unique index ends with the primary key of its row, and the tie.
-  func ownerPositions(in index: TableDescriptor) -> [Int] {
-    Array(index.columns.indices.dropLast().suffix(primaryKey.columns.count))
+  func ownerPositions(in index: TableDescriptor) -> Range<Int> {
+    index.columns.indices.dropLast().suffix(primaryKey.columns.count)
   }
 
   /// The key of the row that has an entry of a unique index.

@@ -4,7 +4,6 @@ import Values
 
 /// The entries of one index that come and go with some changes of rows. Pure: a function of the changes alone.
 package struct EntryChanges {
-  private let index: IndexDescriptor
   private let relation: TableDescriptor
   private let maker: IndexEntries
   private var removed: [[UInt8]] = []
@@ -17,8 +16,11 @@ package struct EntryChanges {
   private var added: [Row] = []
 
   package init(_ maker: IndexEntries, relation: TableDescriptor) {
-    (index, self.maker, self.relation) = (maker.index, maker, relation)
+    self.maker = maker
+    self.relation = relation
   }
+
+  private var index: IndexDescriptor { _read { yield maker.index } }
 
   package mutating func add(_ change: RowChange) throws(SQLError) {
     if index.isInverted {

@@ -27,14 +27,11 @@ package final class RowInserter: @unchecked Sendable {
   init(_ compiled: CompiledInsert, _ executor: Executor, _ output: WriteOutput) async throws(SQLError) {
     let table = compiled.table
     func returning(isUpdate: Bool) -> RowProgram? {
-      guard let returning = compiled.plan.returning else { return nil }
-      var own = executor
-      if let mark = compiled.plan.updateMark {
-        var parameters = executor.evaluation.parameters
-        parameters[mark] = .bool(isUpdate)
-        own = executor.with(parameters: parameters)
-      }
-      return RowProgram(returning.expressions, returning.subqueries, behind: table.columns.count, own)
+      guard let returning = compiled.returning else { return nil }
+      guard let mark = compiled.plan.updateMark else { return RowProgram(returning, executor) }
+      var parameters = executor.evaluation.parameters
+      parameters[mark] = .bool(isUpdate)
+      return RowProgram(returning, executor.with(parameters: parameters))
     }
     let insert = try RowOperation(.insert, on: table, checks: compiled.plan.checks, executor)
     insert.returning = returning(isUpdate: false)
@@ -48,7 +45,7 @@ package final class RowInserter: @unchecked Sendable {
     let hasOtherCause = statement.isRowByRow || compiled.callsRoutines
     isRowByRow = hasOtherCause || insert.steps.callsBetweenRows || update?.steps.callsBetweenRows == true
     mayWaitForTriggers =
-      insert.steps.callsOnlyTriggersBetweenRows && !hasOtherCause && compiled.failsOnConflict && !statement.hasParts
+      insert.steps.callsOnlyTriggersBetweenRows && !hasOtherCause && compiled.conflicts == nil && !statement.hasParts
       && table.isStored && !insert.hasCheckOptions
     self.compiled = compiled
     self.insert = insert
@@ -118,8 +115,8 @@ package final class RowInserter: @unchecked Sendable {
     self.writer = writer
     guard let store = writer.store else { return writer }
     writer.changedKeys = try executor.writingStatement.changedKeys(in: compiled.table.id, isNeeded: update != nil)
-    if compiled.failsOnConflict { return writer }
-    conflicts = try ConflictResolver(compiled.plan, insert: insert, update: update, writer, store, executor)
+    guard let clause = compiled.conflicts else { return writer }
+    conflicts = try ConflictResolver(clause, insert: insert, update: update, writer, store, executor)
     return writer
   }
 }

@@ -1,5 +1,6 @@
 import KeyValueLayer
 import Keys
+import Operations
 import Schema
 import SessionState
 import Values

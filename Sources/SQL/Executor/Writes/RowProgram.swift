@@ -5,6 +5,24 @@ import Values
 
 /// Expressions of a write, evaluated for one row after the other. Each subquery and call runs at the first expression that reads it.
 struct RowProgram {
+  /// What a plan keeps of them.
+  final class Compiled: Sendable {
+    fileprivate let expressions: [Expression]
+    fileprivate let subqueries: [SubqueryPlan]
+    fileprivate let width: Int
+    /// For each expression; nil where an execution has to fold a part of it, or to run a subquery.
+    fileprivate let values: [CompiledExpression?]
+
+    init(_ expressions: [Expression], _ subqueries: [SubqueryPlan], behind width: Int) {
+      self.expressions = expressions
+      self.subqueries = subqueries
+      self.width = width
+      values = expressions.map {
+        subqueries.isEmpty && !$0.dependsOnExecution ? CompiledExpression($0.foldConstants(IndexEntries.context)) : nil
+      }
+    }
+  }
+
   private var steps: [(subqueries: [AppliedSubquery], value: CompiledExpression)] = []
   private let width: Int
   private var subqueryCount = 0
@@ -12,10 +30,21 @@ struct RowProgram {
 
   /// - Parameter width: of the rows. The values of the subqueries stand behind these columns.
   init(_ expressions: [Expression], _ subqueries: [SubqueryPlan], behind width: Int, _ executor: Executor) {
-    (self.width, evaluation) = (width, executor.evaluation)
+    self.init(Compiled(expressions, subqueries, behind: width), executor)
+  }
+
+  init(_ compiled: Compiled, _ executor: Executor) {
+    let subqueries = compiled.subqueries
+    width = compiled.width
+    evaluation = executor.evaluation
     var places: [Int: Int] = [:]
     let hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)
-    for expression in expressions {
+    steps.reserveCapacity(compiled.values.count)
+    for (expression, value) in zip(compiled.expressions, compiled.values) {
+      if let value {
+        steps.append(([], value))
+        continue
+      }
       // A stored default may read a setting that a call of the statement changes.
       let isLive = hasOrderedCalls && expression.storedNeedsCatalog
       let folded = isLive ? expression : expression.foldConstants(executor.evaluation)
@@ -81,16 +110,24 @@ struct RowProgram {
 
 /// `SET a = …, b = …`, without the generated columns. The values are computed in the order of the columns, as in PostgreSQL.
 struct AssignmentProgram {
+  /// What a plan keeps of it.
+  final class Compiled: Sendable {
+    fileprivate let columns: [Int]
+    fileprivate let values: RowProgram.Compiled
+
+    init(_ assignments: [Assignment], of table: TableDescriptor, _ subqueries: [SubqueryPlan], behind width: Int) {
+      let own = assignments.filter { !table.columns[$0.column].isGenerated }.sorted { $0.column < $1.column }
+      columns = own.map(\.column)
+      values = RowProgram.Compiled(own.map(\.value), subqueries, behind: width)
+    }
+  }
+
   private let columns: [Int]
   private let values: RowProgram
 
-  init(
-    _ assignments: [Assignment], of table: TableDescriptor, _ subqueries: [SubqueryPlan], behind width: Int,
-    _ executor: Executor
-  ) {
-    let own = assignments.filter { !table.columns[$0.column].isGenerated }.sorted { $0.column < $1.column }
-    columns = own.map(\.column)
-    values = RowProgram(own.map(\.value), subqueries, behind: width, executor)
+  init(_ compiled: Compiled, _ executor: Executor) {
+    columns = compiled.columns
+    values = RowProgram(compiled.values, executor)
   }
 
   /// - Parameter input: what the expressions read.
@@ -98,5 +135,13 @@ struct AssignmentProgram {
     var new = old
     for (column, value) in zip(columns, try await values.values(over: input)) { new[column] = value }
     return new
+  }
+}
+
+extension Expression {
+  /// Whether it has a parameter, a call that is not immutable, or a call that reads no column.
+  fileprivate var dependsOnExecution: Bool {
+    isDeeper(than: Self.depthMax) || volatility != .immutable
+      || contains { !$0.isConstant && !$0.readsColumns }
   }
 }

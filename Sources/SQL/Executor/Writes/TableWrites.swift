@@ -147,8 +147,8 @@ final class TableWrites: Sendable {
     for index in indexes {
       let concernedCount = changes.count { !$0.keeps(index.columns) }
       if concernedCount == 0 || parts.isDisjoint(with: .indexes) { continue }
-      var maker = index.entries
-      if let own = models[index.relation.id] { maker.models = own }
+      let maker =
+        models[index.relation.id].map { IndexEntries(of: index.entries.index, on: table, by: $0) } ?? index.entries
       func entries(of changes: [RowChange]) throws(SQLError) -> EntryChanges {
         var entries = EntryChanges(maker, relation: index.relation)
         for change in changes { try entries.add(change) }
@@ -169,7 +169,7 @@ final class TableWrites: Sendable {
         writes.excluded.append((exclusion, adding.compactMap(\.new)))
       }
     }
-    writes.batch.append(additions)
+    writes.batch.append(consume additions)
     return writes
   }
 

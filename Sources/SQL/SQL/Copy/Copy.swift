@@ -203,7 +203,7 @@ extension SQLSession {
         SQLError(SQLState(code: "00000"), "rows were committed \(rows) at a time, not as one transaction"), .notice,
         sink)
     }
-    transaction?.rowsChanged[loader.table.id, default: RowChanges()].inserted += loader.loadedCount
+    transaction?.rowsChanged.change(loader.table.id, default: RowChanges()) { $0.inserted += loader.loadedCount }
     return loader.loadedCount
   }
 }

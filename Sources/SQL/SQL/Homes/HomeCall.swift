@@ -118,7 +118,7 @@ struct HomeCall {
     if let failure = report.failure { throw failure }
     for message in report.messages { try session.notify(channel: message.channel, payload: message.payload) }
     for (table, changes) in report.rowsChanged {
-      session.transaction?.rowsChanged[table, default: RowChanges()] += changes
+      session.transaction?.rowsChanged.change(table, default: RowChanges()) { $0 += changes }
     }
   }
 }

@@ -141,8 +141,8 @@ final class StandIn {
       report.rows = try await ExplainRun(plan, execution, sink: sink).lines(in: session)
       return
     }
-    let outcome = try await session.writing(execution.executor, within: planned, sink: sink)
-      .execute(execution.plan, on: planned.isCheap ? nil : session.queryLoop)
+    session.prepareWrites(of: &execution.executor, within: planned, sink: sink)
+    let outcome = try await execution.executor.execute(execution.plan, on: planned.isCheap ? nil : session.queryLoop)
     report.affectedCount = outcome.affectedCount
     report.countInWith = outcome.countInWith
     guard execution.plan.columns != nil else { return }

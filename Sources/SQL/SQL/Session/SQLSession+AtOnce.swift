@@ -41,7 +41,7 @@ extension SQLSession {
   /// - Parameter isLast: whether the client's query or its Sync ends an implicit transaction behind this statement.
   private func answer(_ portal: Portal, isLast: Bool) -> ImmediateResult? {
     // A row that cannot be converted would fail after its statement has run.
-    guard !settings.clientEncoding.converts else { return nil }
+    guard !settings.convertsText else { return nil }
     var result: ImmediateResult?
     if let tag = tagOfPlainBegin(portal.statement) {
       result = MeteredCall(of: portal, isLast: isLast, in: self).answer(in: self) { beginBlock(portal, tag: tag) }
@@ -65,8 +65,7 @@ extension SQLSession {
   }
 
   private var readsThePresent: Bool {
-    let settings = settings
-    return readTime(under: settings) == nil && settings.stalenessMilliseconds == 0 && dataPlane.catalogIsCurrent
+    readTime == nil && settings.stalenessMilliseconds == 0 && dataPlane.catalogIsCurrent
   }
 
   /// Nil for any other statement than a `BEGIN` without options, outside of a transaction.
@@ -135,7 +134,9 @@ extension SQLSession {
       portal.rows = PortalRows(cursor: ListedRows([]), tagName: plan.tag, count: nil, limits: nil)
     }
     if plan.tag != .select {
-      transaction.rowsChanged[plan.table.id, default: RowChanges()].add(result.affectedCount, by: plan.tag)
+      transaction.rowsChanged.change(plan.table.id, default: RowChanges()) {
+        $0.add(result.affectedCount, by: plan.tag)
+      }
     }
     return ImmediateResult(
       rows: result.returned, columns: portal.columns, settings: context.settings,

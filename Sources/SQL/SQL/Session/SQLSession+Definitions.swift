@@ -148,7 +148,9 @@ private struct SessionOfDefinition: DefiningSession {
   func note(_ action: CommitActionSyntax?, of name: TableName) { session.assumeIsolated { $0.note(action, of: name) } }
 
   func note(transferredRows count: Int, to table: TableID) {
-    session.assumeIsolated { $0.transaction?.rowsChanged[table, default: RowChanges()].transferred += count }
+    session.assumeIsolated {
+      $0.transaction?.rowsChanged.change(table, default: RowChanges()) { $0.transferred += count }
+    }
   }
 
   func backups() throws(SQLError) -> any BackupPlane {

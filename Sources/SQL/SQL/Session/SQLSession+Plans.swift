@@ -11,9 +11,8 @@ import Values
 /// Finds or makes the plan of a bound statement for the values of one execution.
 extension SQLSession {
   private func planningContext(of statement: CachedStatement) -> PlanningContext {
-    let settings = settings
     let readsPast =
-      readTime(under: settings) != nil || settings.stalenessMilliseconds > 0
+      readTime != nil || settings.stalenessMilliseconds > 0
       || transaction?.data?.options.readTime != nil
     var context = PlanningContext(
       catalog: transaction?.statistics?.applied(to: catalog) ?? catalog, settings: settings.planning,

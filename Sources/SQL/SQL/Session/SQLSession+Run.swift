@@ -185,10 +185,9 @@ extension SQLSession {
   }
 
   var situation: SessionSituation {
-    let settings = settings
     var situation = SessionSituation()
     situation.isolation = settings.currentCharacteristics.level.isolation
-    situation.readsPast = readTime(under: settings) != nil
+    situation.readsPast = readTime != nil
     situation.allowsStaleRows = settings.stalenessMilliseconds > 0
     situation.isHomeRegionOnly = settings.isHomeRegionOnly
     situation.hasLockTimeout = settings.lockTimeoutMilliseconds > 0

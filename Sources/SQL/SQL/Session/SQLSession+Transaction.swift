@@ -214,7 +214,6 @@ extension SQLSession {
   }
 
   private func transactionOptions() throws(SQLError) -> TransactionOptions {
-    let settings = settings
     let characteristics = settings.currentCharacteristics
     // One that a savepoint made read-only may write again when that is gone.
     let staysReadOnly = settings.isReadOnly && transaction?.savepoints.allSatisfy(\.session.settings.isReadOnly) ?? true
@@ -224,7 +223,7 @@ extension SQLSession {
     options.isHomeRegionOnly = settings.isHomeRegionOnly
     if let snapshot = transaction?.importedSnapshot {
       if staysReadOnly { options.readTime = snapshot } else { options.snapshot = snapshot }
-    } else if let readTime = readTime(under: settings) {
+    } else if let readTime {
       options.readTime = try SystemTime.parse(
         readTime, now: transaction?.startTime ?? statementTime, settings: settings.format)
       options.isReadOnly = true
@@ -233,10 +232,7 @@ extension SQLSession {
   }
 
   /// The time as of which the transaction reads, as it was written.
-  var readTime: String? { readTime(under: settings) }
-
-  /// For a caller that has a copy of the settings: each call of one of their methods makes another.
-  func readTime(under settings: Settings) -> String? { transaction?.readTime ?? settings.readTime }
+  var readTime: String? { transaction?.readTime ?? (settings.hasReadTime ? settings.readTime : nil) }
 
   func requireWritable(_ command: @autoclosure () -> String) throws(SQLError) {
     transaction?.noteAttemptToWrite()
@@ -314,7 +310,7 @@ extension SQLSession {
   /// conversion of its rows, which may fail.
   var mayCommitByItself: Bool {
     place.isLast && commitGuard == nil && emptiedAtCommit.isEmpty && transaction?.droppedAtCommit.isEmpty != false
-      && !(settings.clientEncoding.converts
+      && !(settings.convertsText
         && runningPortal?.statement.plan.map { $0.columns != nil && ($0.changesRows || $0.runsRoutines) } == true)
   }
 }

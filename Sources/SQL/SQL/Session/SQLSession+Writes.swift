@@ -11,20 +11,24 @@ import Values
 
 /// Statements that change rows.
 extension SQLSession {
-  /// The executor of an INSERT, UPDATE, DELETE or MERGE.
+  /// Prepares the executor of an INSERT, UPDATE, DELETE or MERGE for one attempt.
   /// - Parameter planned: knows the keys that it reads.
-  func writing(_ given: consuming Executor, within planned: PlannedStatement?, sink: any ResultSink) -> Executor {
-    transaction?.watchLocks(of: &given)
-    let evaluation = given.evaluation
-    return writing(given, sink: sink) { [catalog] in planned?.keys(in: catalog, evaluation) ?? [.everything] }
+  func prepareWrites(of executor: inout Executor, within planned: PlannedStatement?, sink: any ResultSink) {
+    transaction?.watchLocks(of: &executor)
+    let evaluation = executor.evaluation
+    prepareWrites(of: &executor, sink: sink) { [catalog] in planned?.keys(in: catalog, evaluation) ?? [.everything] }
   }
 
   /// The executor of a new statement that changes rows.
+  func writing(_ given: consuming Executor, sink: any ResultSink) -> Executor {
+    prepareWrites(of: &given, sink: sink) { [] }
+    return given
+  }
+
   /// - Parameter scope: the keys that it reads, if it has no transaction yet.
-  func writing(
-    _ given: consuming Executor, sink: any ResultSink, scope: @escaping @Sendable () -> [KeyRange] = { [] }
-  ) -> Executor {
-    var executor = given
+  private func prepareWrites(
+    of executor: inout Executor, sink: any ResultSink, scope: @escaping @Sendable () -> [KeyRange]
+  ) {
     attachValues(to: &executor, sink: sink)
     let triggers = TriggerCalls(from: CallingStatement(of: executor, in: catalog), in: self, sink: sink)
     let statement = WritingStatement(
@@ -35,7 +39,6 @@ extension SQLSession {
     statement.skipsStatementTriggers =
       facts.isSubscriber && routines.frames.isEmpty && runningPortal?.statement.isOfParse == true
     executor.writing = statement
-    return executor
   }
 
   func beginWrites(reading scope: @escaping @Sendable () -> [KeyRange]) async throws(SQLError)

@@ -140,8 +140,9 @@ struct ExplainRun {
     let cursor: any Operator
     if plan.changesRows {
       try session.requireWritable(plan.body.command)
-      let outcome = try await session.writing(executor, within: execution.planned, sink: sink)
-        .execute(plan, on: session.queryLoop)
+      var writing = executor
+      session.prepareWrites(of: &writing, within: execution.planned, sink: sink)
+      let outcome = try await writing.execute(plan, on: session.queryLoop)
       session.transaction?.noteWrite(of: outcome.affectedCount, inWith: outcome.countInWith, by: plan)
       cursor = outcome.reader
     } else if case .select(let select) = plan.body {

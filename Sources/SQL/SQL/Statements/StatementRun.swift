@@ -193,16 +193,15 @@ struct StatementRun {
         }
         history.noteDeclined(.home)
       case .gateway, .leaderQuery:
-        var executor = execution.executor
         // A load gives its table a new version, which the other parts of a statement would not know, nor one that calls this one.
         if plan.changes.isEmpty,
           session.routines.frames.allSatisfy({ $0.function.name.isEmpty || $0.function.traits.isProcedure })
         {
-          executor.loadPermission = session.loadPermission
+          execution.executor.loadPermission = session.loadPermission
         }
         let thread = execution.planned?.isCheap == true ? nil : session.queryLoop
-        let outcome = try await session.writing(consume executor, within: execution.planned, sink: sink)
-          .execute(plan, declined: declined, on: thread)
+        session.prepareWrites(of: &execution.executor, within: execution.planned, sink: sink)
+        let outcome = try await execution.executor.execute(plan, declined: declined, on: thread)
         return result(of: outcome.affectedCount, inWith: outcome.countInWith, outcome.reader, session)
       }
     }
@@ -217,7 +216,7 @@ struct StatementRun {
     let compiled = CompiledWrites.of(plan)
     guard let table = compiled.table else { return .rows(rows, columns: plan.columns, .select, count: nil) }
     guard let tag = compiled.tag else { return .command(tag: "MERGE \(count)") }
-    session.transaction?.rowsChanged[table, default: RowChanges()].add(count, by: tag)
+    session.transaction?.rowsChanged.change(table, default: RowChanges()) { $0.add(count, by: tag) }
     guard let columns = plan.columns else { return .command(tag: tag.tag(count: count)) }
     return .rows(rows, columns: columns, tag, count: count)
   }

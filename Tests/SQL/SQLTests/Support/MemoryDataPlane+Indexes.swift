@@ -21,7 +21,7 @@ extension MemoryDataPlane {
           faults.append("\(index.name) has no relation")
           continue
         }
-        var maker = IndexEntries(of: index, on: table)
+        var models = IndexModels()
         var stored = Array((rows[relation.storage] ?? [:]).values)
         if let method = index.nearest {
           let parts = stored.filter { IndexModels.isPart($0, in: index) }
@@ -29,9 +29,10 @@ extension MemoryDataPlane {
           // The models of these tests fit one entry.
           for number in table.partitions(in: index) {
             let part = parts.first { number == 0 || $0[0].isIdentical(to: .int2(number)) }
-            maker.models.set(try? method.model(from: part?.last?.byteArray() ?? []), ofPartition: number)
+            models.set(try? method.model(from: part?.last?.byteArray() ?? []), ofPartition: number)
           }
         }
+        let maker = IndexEntries(of: index, on: table, by: models)
         let expected = (rows[table.storage] ?? [:]).values.flatMap { (try? maker.entries(for: $0)) ?? [] }.map(bytes)
         let entries = stored.map(bytes)
         if expected.count != entries.count || Set(expected) != Set(entries) {

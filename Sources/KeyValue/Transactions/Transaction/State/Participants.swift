@@ -95,7 +95,7 @@ struct Participants {
   }
 
   @discardableResult
-  private mutating func join(_ tablet: TabletDescriptor) -> Int {
+  mutating func join(_ tablet: TabletDescriptor) -> Int {
     let index = place(for: tablet.id)
     if index == all.count || all[index].tablet.id != tablet.id { all.insert(Participant(tablet: tablet), at: index) }
     return index
@@ -114,6 +114,12 @@ struct Participants {
   /// Comes before a request that may lock or write rows of a relation.
   mutating func touch(_ relation: TableID, writes: Bool, in tablet: TabletDescriptor) {
     let index = join(tablet)
+    all[index].touch(relation, writes: writes)
+  }
+
+  /// The same for a tablet that is a participant.
+  mutating func touch(_ relation: TableID, writes: Bool, in tablet: TabletID) {
+    guard let index = index(of: tablet) else { preconditionFailure("tablet \(tablet) is no participant") }
     all[index].touch(relation, writes: writes)
   }
 
