@@ -87,9 +87,12 @@ struct MachineTests {
     try #require(try Program.run("/usr/bin/prlimit", ["--pid", "\(process)", "--nofile=256:256"]).status == 0)
     let working = try PostgresConnection(cluster.targets[0])
     var (idle, refusals): ([PostgresConnection], Set<String>) = ([], [])
+    // A client that asks for TLS too late on a busy machine would report its refusal in other words.
+    var plain = cluster.targets[0]
+    plain.parameters["sslmode"] = "disable"
     // So many, because a client that arrives while a refused one leaves must not get a higher number.
     for _ in 0..<5_000 {
-      do throws(PostgresError) { idle.append(try PostgresConnection(cluster.targets[0])) } catch {
+      do throws(PostgresError) { idle.append(try PostgresConnection(plain)) } catch {
         refusals.insert(error.message)
       }
     }
