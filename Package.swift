@@ -122,9 +122,7 @@ let libraries: [Target] = [
     linkerSettings: [":liblua5.1-cjson.a", ":liblua5.1-bitop.a", ":liblua5.1.a"].map { .linkedLibrary($0) }),
   // Optimized in a debug build, too: tests train indexes.
   .target(name: "CVectors", path: "Sources/Base/C/CVectors", cSettings: [.unsafeFlags(["-O3", "-fno-math-errno"])]),
-  .target(
-    name: "CTasks", path: "Sources/Base/C/CTasks",
-    linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=swift_task_switch"])]),
+  .target(name: "CTasks", path: "Sources/Base/C/CTasks"),
   .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
   .target(name: "CConsoleFiles", path: "Sources/Base/C/CConsoleFiles"),
   // Only the module `apus` imports it, so a new commit compiles no other one again.
