@@ -56,8 +56,9 @@ enum TransactionCommands {
   }
 
   private static func rollBack(chain: Bool, _ session: isolated SQLSession) async {
-    // Of a failed block these are what the settings went back to, as in PostgreSQL.
-    let characteristics = session.settings.currentCharacteristics
+    // As in PostgreSQL, the savepoints end first. Of a failed block without one, these are what the settings went back to.
+    let settings = session.transaction?.savepoints.first?.session.settings ?? session.settings
+    let characteristics = settings.currentCharacteristics
     await session.rollBackTransaction()
     if chain { beginChained(characteristics, session) }
   }

@@ -24,6 +24,18 @@ SELECT count(*) FROM t
 RELEASE s
 INSERT INTO t SELECT generate_series(1, 5)
 COMMIT
+BEGIN
+SAVEPOINT s
+SET TRANSACTION READ ONLY
+ROLLBACK AND CHAIN
+SHOW transaction_read_only
+SAVEPOINT s
+SET TRANSACTION READ ONLY
+SAVEPOINT t
+SELECT 1 / 0 -- fails
+COMMIT AND CHAIN
+SHOW transaction_read_only
+ROLLBACK
 -- A setting of the client's own is empty once its value is gone.
 BEGIN
 SET LOCAL own.a = 'x'
