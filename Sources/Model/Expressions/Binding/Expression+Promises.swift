@@ -54,11 +54,24 @@ extension Expression {
   /// `age(timestamptz, timestamptz)`. PostgreSQL calls it immutable, although it counts in the session's time zone.
   var isAgeOfInstants: Bool { if case .call(let id, _, _) = self { id.rawValue == 1199 } else { false } }
 
-  /// For definitions that keep no settings.
-  package var isImmutableButForAges: Bool { !contains { $0.ownVolatility != .immutable && !$0.isAgeOfInstants } }
+  /// A cast or a concatenation that writes points as text. Definitions may have it, although `extra_float_digits` changes it.
+  private var isTextOfPoint: Bool {
+    switch self {
+    case .cast(let operand, _, _): (operand.type.kind.element ?? operand.type.kind) == .point
+    case .call(let id, let operands, _) where id.rawValue == 2003 || id.rawValue == 2004:
+      operands.contains { $0.type.kind == .point }
+    default: false
+    }
+  }
+
+  /// For definitions that keep no settings. They may have an age or the text of a point.
+  package var countsAsImmutable: Bool {
+    !contains { $0.ownVolatility != .immutable && !$0.isAgeOfInstants && !$0.isTextOfPoint }
+  }
 
   /// PostgreSQL calls these casts immutable, although `bytea_output` and `extra_float_digits` change their texts.
   private var isImmutableInPostgreSQL: Bool {
+    if isTextOfPoint { return true }
     guard case .cast(let operand, let type, _) = self else { return isAgeOfInstants }
     return type.kind.isText && [.bytea, .float4, .float8].contains(operand.type.kind)
   }

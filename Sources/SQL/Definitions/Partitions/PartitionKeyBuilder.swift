@@ -55,7 +55,7 @@ struct PartitionKeyBuilder {
     var binder = try ExpressionBinder(over: table, clause: "partition key expressions", context)
     try SystemColumns.requireNone(in: syntax, over: table)
     let bound = try binder.bind(syntax)
-    guard bound.isImmutableButForAges else {
+    guard bound.countsAsImmutable else {
       throw SQLError("42P17", "functions in partition key expression must be marked IMMUTABLE")
     }
     guard bound.readsColumns else { throw SQLError("42P17", "cannot use constant expression as partition key") }

@@ -84,7 +84,7 @@ struct MemberBuilder {
     let bound = try binder.bindCondition(syntax)
     let columns = bound.columnsUsed.sorted().map { shape.columns[$0] }
     // Nothing keeps a user's function or type from changing under a slot that is behind.
-    guard bound.isImmutableButForAges, binder.stored(bound).recordedFunctions.isEmpty, !bound.hasTypesOfUsers,
+    guard bound.countsAsImmutable, binder.stored(bound).recordedFunctions.isEmpty, !bound.hasTypesOfUsers,
       columns.allSatisfy({ $0.domain == nil })
     else {
       throw SQLError(

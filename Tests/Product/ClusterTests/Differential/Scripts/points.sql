@@ -41,3 +41,15 @@ SELECT * FROM far
 ANALYZE pins
 CREATE FUNCTION moved(p point) RETURNS point LANGUAGE plpgsql AS $$BEGIN p[0] := p[0] + 1; RETURN p; END$$
 SELECT moved('(1,2)')
+-- The text of a point follows extra_float_digits, also where a tablet writes it.
+CREATE TABLE sums (k int PRIMARY KEY, spot point, shown text GENERATED ALWAYS AS (spot::text) STORED)
+CREATE INDEX ON sums ((spot::text))
+INSERT INTO sums VALUES (1, point(0.1::float8 + 0.2, 1))
+SELECT k FROM sums WHERE spot::text = '(0.30000000000000004,1)'
+SET extra_float_digits = 0
+SELECT spot::text, point(0.1::float8 + 0.2, k)::text, ARRAY[spot]::text, 'at ' || spot, shown FROM sums
+RESET extra_float_digits
+CREATE TABLE placed (spot point) PARTITION BY LIST ((spot::text))
+CREATE TABLE placed_origin PARTITION OF placed FOR VALUES IN ('(0,0)')
+INSERT INTO placed VALUES ('(0,0)')
+SELECT count(*) FROM placed WHERE spot::text = '(0,0)'
