@@ -78,6 +78,18 @@ struct RouteTests {
     }
   }
 
+  @Test("stay the same after executions that fail for their values")
+  func afterErrors() throws {
+    let follower = try OpenSession(on: try cluster.leaderOfTable("tickets") % 3 + 1, of: cluster)
+    try follower.run(
+      "PREPARE share (bigint) AS SELECT p.id / $1 FROM tickets t JOIN plain p ON p.id = t.owner WHERE t.id = 1")
+    // The leader gets the plan with the first execution.
+    try follower.run("EXECUTE share (1)")
+    let usual = try follower.meter(of: "EXECUTE share (1)").count
+    for _ in 0..<20 { #expect(throws: (any Error).self) { try follower.run("EXECUTE share (0)") } }
+    #expect(try follower.meter(of: "EXECUTE share (1)").count == usual)
+  }
+
   @Test("are those that EXPLAIN shows", arguments: ["VERBOSE", "VERBOSE, ANALYZE"])
   func explained(options: String) throws {
     let leader = try cluster.leaderOfTable("tickets")
