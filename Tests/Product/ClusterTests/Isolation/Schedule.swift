@@ -13,7 +13,7 @@ final class Schedule {
   private var waiting: [ScriptedSession] = []
 
   /// How long an answer may take that is expected, and how long until a session is seen to wait.
-  private static let patienceSeconds = 15.0
+  private static let patienceSeconds = 25.0
   /// How long a session may wait for a lock where an answer is expected: a deadlock or a `lock_timeout` ends sooner.
   private static let unexpectedLockSeconds = 4.0
   /// How long others are watched that may go on, where nobody knows whether they will.
@@ -48,7 +48,7 @@ final class Schedule {
     session.send(step.statement == "BEGIN" ? "BEGIN ISOLATION LEVEL \(level)" : step.statement)
     // A moment's wait, as for a commit that is on its way to a row, is none where an answer is expected.
     let mayWait = expected.map { $0.count > transcript.count && $0[transcript.count] == "  waits" } ?? true
-    if let answer = try answer(of: session, lockSeconds: mayWait ? 0.1 : Self.unexpectedLockSeconds) {
+    if let answer = try answer(of: session, watchSeconds: mayWait ? 0.1 : nil) {
       transcript += answer.map { "  " + $0 }
     } else {
       transcript.append("  waits")
@@ -59,8 +59,7 @@ final class Schedule {
       // One that goes on too early is seen at the next step at the latest.
       let said =
         isDue == false
-        ? other.answer(within: 0)
-        : try answer(of: other, lockSeconds: isDue == nil ? watchSeconds : Self.unexpectedLockSeconds)
+        ? other.answer(within: 0) : try answer(of: other, watchSeconds: isDue == nil ? watchSeconds : nil)
       guard let answer = said else { continue }
       transcript += answer.map { "  \(other.name): \($0)" }
       waiting.removeAll { $0 === other }
@@ -68,19 +67,19 @@ final class Schedule {
   }
 
   /// What a session says to its statement; nil once the server says that it waits for a lock.
-  /// - Parameter lockSeconds: how long it is watched after that.
-  private func answer(of session: ScriptedSession, lockSeconds: Double) throws -> [String]? {
+  /// - Parameter watchSeconds: how long it is watched after that; nil where an answer is expected.
+  private func answer(of session: ScriptedSession, watchSeconds: Double?) throws -> [String]? {
+    // Each running change of a table shows `SchemaChange`. It may take seconds without a cause in this schedule: the catalog makes one
+    // change at a time, for all databases.
+    let event = watchSeconds == nil ? "false" : "wait_event = 'SchemaChange'"
     let deadline = ContinuousClock.now + .seconds(Self.patienceSeconds)
     repeat {
       if let answer = session.answer(within: 0.02) { return answer }
       guard let process = session.processID else { continue }
       let waits = try observer.execute(
-        """
-        SELECT count(*) FROM pg_stat_activity
-        WHERE pid = \(process) AND (wait_event_type = 'Lock' OR wait_event = 'SchemaChange')
-        """)
+        "SELECT count(*) FROM pg_stat_activity WHERE pid = \(process) AND (wait_event_type = 'Lock' OR \(event))")
       // It may have waited for a moment only, and gone on since.
-      if waits.rows == [["1"]] { return session.answer(within: lockSeconds) }
+      if waits.rows == [["1"]] { return session.answer(within: watchSeconds ?? Self.unexpectedLockSeconds) }
     } while ContinuousClock.now < deadline
     return nil
   }
