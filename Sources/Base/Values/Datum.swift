@@ -37,6 +37,15 @@ public enum Datum: Sendable {
 /// One row, or one key: a value for each column.
 public typealias Row = [Datum]
 
+extension Row {
+  /// Several times as fast as `init(repeating:count:)`, which copies each value through the type's metadata.
+  package init(nulls count: Int) {
+    self.init()
+    reserveCapacity(count)
+    for _ in 0..<count { append(.null) }
+  }
+}
+
 /// The 16 bytes of a `uuid`, as two big-endian halves, so that comparing them compares the bytes.
 public struct UUIDValue: Hashable, Comparable, Sendable {
   public var high: UInt64

@@ -80,7 +80,7 @@ package struct Rekeyer: Sendable {
       let storage = StorageID(startOf: entries.key)
       guard let target = targets[storage] else { throw SQLError(.dataCorrupted, "a row belongs to no relation") }
       key = target.storage.keyPrefix
-      values = Row(repeating: .null, count: target.relation.columns.count)
+      values = Row(nulls: target.relation.columns.count)
       var run = SortedRun()
       var (unsorted, unsortedBytes): ([(key: [UInt8], row: [UInt8])], Int) = ([], 0)
       let isPlain = target.tie == nil && target.retyped.isEmpty && target.naming.isEmpty
@@ -135,7 +135,7 @@ package struct Rekeyer: Sendable {
       // The table's key stands before the tie.
       let owner = position - table.keyPositions.count..<position
       if target.naming.contains(where: owner.contains) {
-        var row = Row(repeating: .null, count: table.columns.count)
+        var row = Row(nulls: table.columns.count)
         for (place, value) in zip(table.keyPositions, values[owner]) { row[place] = value }
         values[position] = .bytes(try table.documentKey(for: row))
       } else {

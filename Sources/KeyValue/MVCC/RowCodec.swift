@@ -149,7 +149,7 @@ package final class RowCodec: Sendable {
 
   /// The whole row. That of a partition takes the codec of its storage (`codec(of:)`).
   package func decode(_ bytes: Span<UInt8>) throws(CodingError) -> Row {
-    var row = Row(repeating: .null, count: types.count)
+    var row = Row(nulls: types.count)
     try decode(bytes, columns: nil, into: &row)
     return row
   }

@@ -36,7 +36,7 @@ package final class RowReader: Sendable {
   package func get(
     _ documentKey: [UInt8], at time: HybridTime, columns: [Int]? = nil
   ) throws(MVCCError) -> Row? {
-    var row = Row(repeating: .null, count: codec.columnCount)
+    var row = Row(nulls: codec.columnCount)
     return try get(documentKey, at: time, columns: columns, into: &row) ? row : nil
   }
 

@@ -58,9 +58,9 @@ final class PreparedRelation: RelationEvaluator {
   }
 
   func entries(of rows: [Row], in index: IndexDescriptor, by models: IndexModels) throws(SQLError) -> [Row] {
-    let maker = IndexEntries(of: index, on: table, by: models)
+    let maker = IndexEntries(of: index, on: table)
     var entries: [Row] = []
-    for row in rows { entries += try maker.entries(for: row) }
+    for row in rows { entries += try maker.entries(for: row, by: models) }
     return entries
   }
 }

@@ -80,8 +80,7 @@ extension Gateway {
       read.meter?.countRoundTrip()
       read.meter?.countAnswer(of: answer.node, rowsRead: answer.rowsRead, rowsReturned: 0)
       return .rows(answer.rows)
-    // A wrong count of rows, or a wrong value, says nothing about the executions with other values.
-    case .failed(let error): return ["21", "22"].contains(error.state.code.prefix(2)) ? .declined : .failed
+    case .failed(let error): return .failed(error)
     case .schemaMismatch, .moved: return .declined
     case .unknownTablet: return catalog.tablets[read.tablet] == nil ? .declined : .waits
     case .notLeader, .notReady, .noRoom, .outcomeUnknown: return .waits

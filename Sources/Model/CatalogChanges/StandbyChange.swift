@@ -36,14 +36,7 @@ package enum StandbyChange: Sendable {
   }
 }
 
-extension TableID {
-  /// The table in which a standby records how far it has followed. Only a standby has it.
-  package static let standbyPosition = TableID(15_100)
-}
-
 extension CatalogSnapshot {
-  package var isStandby: Bool { tables[.standbyPosition] != nil }
-
   package func requireVersionOfStandbys() throws(SQLError) {
     guard clusterVersion < ClusterVersion.standby else { return }
     throw SQLError(

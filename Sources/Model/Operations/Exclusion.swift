@@ -60,7 +60,7 @@ package struct Exclusion: Sendable {
     var groups: Set<IndexTerm> = []
     for (_, keys) in try subjects(rows) { groups.insert([0xff] + (try maker.index.conflictGroup(of: keys))) }
     if groups.isEmpty { return [] }
-    let owner = Row(repeating: .null, count: relation.columns.count - 1)
+    let owner = Row(nulls: relation.columns.count - 1)
     let entries: [Row] = groups.sorted(by: KeyRange.isLess).map { [.bytes($0)] + owner }
     let keys = try entries.map { entry throws(SQLError) in try relation.documentKey(for: entry) }
     return [Mutation.insert(rows: entries, onConflict: .fail), .delete(.points(keys), filter: nil)].map {

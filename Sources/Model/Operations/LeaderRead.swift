@@ -71,8 +71,8 @@ package enum LeaderOutcome: Sendable {
   case rows([Row])
   /// The leader is elsewhere, or has to wait.
   case waits
-  /// The run has used its budget, needs rows that another node leads, or has met an error that is not about its values.
-  case failed
+  /// The run has used its budget, needs rows that another node leads, or has met an error.
+  case failed(SQLError)
   /// This attempt was not possible. The next execution may succeed.
   case declined
 }

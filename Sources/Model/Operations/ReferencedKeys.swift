@@ -124,7 +124,7 @@ package struct ReferencedKeys {
 
   /// In which partition the key is that a row refers to; nil where there is none for it.
   private func partition(_ number: Expression, of row: Row) throws(SQLError) -> Datum? {
-    var referencedRow = Row(repeating: .null, count: referenced.columns.count)
+    var referencedRow = Row(nulls: referenced.columns.count)
     for (position, source) in zip(key.referencedColumns, key.columns) {
       guard let value = keyValue(at: source, of: row, as: referenced.columns[position].type) else { return nil }
       referencedRow[position] = value
@@ -183,7 +183,7 @@ extension ForeignKey {
 extension TableDescriptor {
   /// A row that has nothing but these values.
   package func row(of values: [Datum], at positions: [Int]) -> Row {
-    var row = Row(repeating: .null, count: columns.count)
+    var row = Row(nulls: columns.count)
     for (position, value) in zip(positions, values) { row[position] = value }
     return row
   }

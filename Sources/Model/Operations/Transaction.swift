@@ -205,12 +205,6 @@ package protocol Transaction: AnyObject, Sendable {
 extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
   package func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool { false }
-  package func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow] {
-    try await lock.rows(
-      in: lock.isNewest
-        ? readNewest(lock.read, locking: lock.locking, deadline: deadline)
-        : read(lock.read, locking: lock.locking, deadline: deadline))
-  }
   package func suspendStatement() -> @Sendable () -> Void { {} }
   package func holdSnapshot() -> (any AnyObject & Sendable)? { nil }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }

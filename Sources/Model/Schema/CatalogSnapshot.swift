@@ -29,6 +29,7 @@ package final class CatalogSnapshot: Sendable {
   package let isBalancing: Bool
   /// Which formats the nodes may write and send.
   package let clusterVersion: UInt32
+  private let hasStandbyPosition: Bool
   /// In the snapshots of a replica: `ReplicationSlot.database` of the slots that consumers can read.
   let streamedDatabases: [TableID?]
   /// Set for the snapshots of a replica.
@@ -87,6 +88,7 @@ package final class CatalogSnapshot: Sendable {
     lastRetired = retired.values.lazy.map(\.until).max() ?? .zero
     self.version = version
     self.tables = tables
+    hasStandbyPosition = tables[.standbyPosition] != nil
     self.tablets = tablets
     self.nodes = nodes
     map = TabletMap(tablets.values) { [tables] group in
@@ -117,6 +119,12 @@ package final class CatalogSnapshot: Sendable {
     map = original.map
     isBalancing = original.isBalancing
     clusterVersion = original.clusterVersion
+    hasStandbyPosition = original.hasStandbyPosition
+  }
+
+  package var isStandby: Bool {
+    tables.log?.note(.standbyPosition)
+    return hasStandbyPosition
   }
 
   /// The catalog that derives the partitions of a table for this one. A dependency on the table covers them.
@@ -279,4 +287,9 @@ package final class CatalogSnapshot: Sendable {
     tables.values.first { $0.holds(key) }
       ?? pending.values.lazy.flatMap(\.states).compactMap(\.table).first { $0.holds(key) }
   }
+}
+
+extension TableID {
+  /// The table in which a standby records how far it has followed. Only a standby has it.
+  package static let standbyPosition = TableID(15_100)
 }

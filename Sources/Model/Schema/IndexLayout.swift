@@ -103,9 +103,8 @@ extension IndexDescriptor {
 package final class IndexEntries: Sendable {
   package let table: TableDescriptor
   package let index: IndexDescriptor
-  /// Whether `models` must have those of the rows' partitions.
+  /// Whether `entries` needs the models of the rows' partitions.
   package let hasModels: Bool
-  private let models: IndexModels
   private let access: (any AccessMethod)?
   private let keys: [CompiledExpression]
   private let predicate: CompiledExpression?
@@ -114,10 +113,9 @@ package final class IndexEntries: Sendable {
   /// Keys and predicates are immutable: no time, chance or setting can show.
   package static let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
 
-  package init(of index: IndexDescriptor, on table: TableDescriptor, by models: IndexModels = IndexModels()) {
+  package init(of index: IndexDescriptor, on table: TableDescriptor) {
     self.table = table
     self.index = index
-    self.models = models
     (access, hasModels) = (index.access, index.nearest != nil)
     copied = index.includes + table.keyPositions
     keys = index.keys.map { CompiledExpression($0.expression) }
@@ -131,7 +129,7 @@ package final class IndexEntries: Sendable {
   }
 
   /// All entries of a row, in key order.
-  package func entries(for row: Row) throws(SQLError) -> [Row] {
+  package func entries(for row: Row, by models: IndexModels = IndexModels()) throws(SQLError) -> [Row] {
     guard let access else { return try entry(for: row).map { [$0] } ?? [] }
     guard let values = try keys(of: row) else { return [] }
     let model = hasModels ? try models.model(ofPartition: table.partition(of: row)) : nil
@@ -144,9 +142,11 @@ package final class IndexEntries: Sendable {
   }
 
   /// The entries of an inverted index that a change takes away, and those that it brings.
-  package func difference(of change: RowChange) throws(SQLError) -> (gone: [Row], new: [Row]) {
-    let old = try change.old.map { row throws(SQLError) in try entries(for: row) } ?? []
-    let new = try change.new.map { row throws(SQLError) in try entries(for: row) } ?? []
+  package func difference(of change: RowChange, by models: IndexModels = IndexModels()) throws(SQLError) -> (
+    gone: [Row], new: [Row]
+  ) {
+    let old = try change.old.map { row throws(SQLError) in try entries(for: row, by: models) } ?? []
+    let new = try change.new.map { row throws(SQLError) in try entries(for: row, by: models) } ?? []
     if old.isEmpty || new.isEmpty { return (old, new) }
     func bytes(_ entry: Row) -> [UInt8] {
       var writer = ByteWriter(reservingCapacity: 64)

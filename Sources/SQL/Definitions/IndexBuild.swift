@@ -230,13 +230,13 @@ struct IndexBuild {
     _ rows: [Row], to index: IndexDescriptor, _ target: TableDescriptor, of table: TableDescriptor,
     _ transaction: any Transaction, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    var maker = IndexEntries(of: index, on: table)
+    let maker = IndexEntries(of: index, on: table)
+    var models = IndexModels()
     if maker.hasModels {
-      let models = try await KeyValueTransaction(transaction, deadline: changes.deadline).models(of: maker, for: rows)
-      maker = IndexEntries(of: index, on: table, by: models)
+      models = try await KeyValueTransaction(transaction, deadline: changes.deadline).models(of: maker, for: rows)
     }
     var entries: [Row] = []
-    for row in rows { entries += try maker.entries(for: row) }
+    for row in rows { entries += try maker.entries(for: row, by: models) }
     if entries.isEmpty { return }
     let inserted = try await BulkRows(of: target, in: transaction, deadline: changes.deadline)
       .insert(entries, skipsPresent: true, isFinal: changes.isFinal)

@@ -40,6 +40,12 @@ package final class CommonRows: Sendable {
     systemRows.withLock { kept in if !kept.contains(where: { $0 === rows }) { kept.append(rows) } }
   }
 
+  /// Whether it is as a new one without a query around it.
+  var isUnused: Bool {
+    around == nil && rows.withLock { $0.isEmpty } && onDemand.withLock { $0.isEmpty }
+      && systemRows.withLock { $0.isEmpty }
+  }
+
   /// Where rows are kept that no parameter of a subquery changes.
   var outermost: CommonRows { around?.outermost ?? self }
 }

@@ -34,6 +34,12 @@ extension Executor {
     return state
   }
 
+  package mutating func forgetCommonRows() {
+    let own = ownState()
+    if isKnownUniquelyReferenced(&own.parts.commonRows), own.parts.commonRows.isUnused { return }
+    own.parts.commonRows = CommonRows()
+  }
+
   package var session: Session { state.parts.session }
   package var limits: ExecutionLimits {
     get { state.parts.limits }

@@ -62,7 +62,11 @@ package final class LeaderQuery: Sendable {
   /// - Returns: nil where the leader is elsewhere or has to wait, and where the gateway has to run the query.
   package func runAtOnce(_ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?) -> [Row]? {
     guard let tablet = attempt.tablet else {
-      return rows(of: (try? program.run(over: NoRows(), attempt.context)).map(LeaderOutcome.rows) ?? .failed)
+      do throws(SQLError) {
+        return rows(of: .rows(try program.run(over: NoRows(), attempt.context)))
+      } catch {
+        return rows(of: .failed(error))
+      }
     }
     let read = read(attempt, in: tablet)
     guard let transaction else { return rows(of: plane.runAtOnce(read)) }
@@ -92,6 +96,8 @@ package final class LeaderQuery: Sendable {
     case .rows(let rows):
       backoff.withLock { $0.failureCount = 0 }
       return rows
+    // Such an error says nothing about the executions with other values.
+    case .failed(let error) where error.isOfValues: break
     case .failed:
       backoff.withLock { backoff in
         backoff.failureCount += 1

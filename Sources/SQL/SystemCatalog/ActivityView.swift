@@ -37,7 +37,7 @@ package enum ActivityView {
         .text(session.applicationName),
       ]
       guard rights.hasPrivileges(of: role) || rights.hasPrivileges(of: .readAllStats) else {
-        return known + Row(repeating: .null, count: 13) + [.text("<insufficient privilege>"), .null]
+        return known + Row(nulls: 13) + [.text("<insufficient privilege>"), .null]
       }
       let transaction = running[session.processID]
       let event: (type: String, name: String)? =

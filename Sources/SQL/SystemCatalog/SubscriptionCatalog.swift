@@ -93,7 +93,7 @@ enum SubscriptionCatalog {
   private static let workers = view("pg_stat_subscription") { subject, _ in
     // As in PostgreSQL, a subscription that fails has no worker.
     guard let worker = subject.worker, subject.progress?.error == nil else {
-      return [[subject.id, subject.name] + Row(repeating: .null, count: 7)]
+      return [[subject.id, subject.name] + Row(nulls: 7)]
     }
     return ([worker] + subject.copiers.filter { $0 != worker }).map { session -> Row in
       let copied: Datum = session.progress.map { .oid($0.table.rawValue) } ?? .null

@@ -68,7 +68,7 @@ enum TransactionViews {
       }
       let advisory = session.advisoryLocks.map { lock in
         let halves = [lock.key.number >> 32, lock.key.number].map { Datum.oid(UInt32(truncatingIfNeeded: $0)) }
-        let object = Row(repeating: .null, count: 5) + halves + [.int2(lock.key.space)]
+        let object = Row(nulls: 5) + halves + [.int2(lock.key.space)]
         return row("advisory", object, lock.isShared ? "ShareLock" : "ExclusiveLock", isGranted: lock.isGranted)
       }
       let own = (bySession[session.processID] ?? []).flatMap { changed[$0.id] ?? [] }
@@ -77,7 +77,7 @@ enum TransactionViews {
       }
       return advisory
         + tables.map { lock in
-          let object = [.oid(lock.table.rawValue)] + Row(repeating: .null, count: 7)
+          let object = [.oid(lock.table.rawValue)] + Row(nulls: 7)
           return row("relation", object, lock.mode.name, isGranted: lock.isGranted)
         }
     }

@@ -46,7 +46,7 @@ final class KeyTable: Sendable {
   let withoutValue: RelationUse
 
   static let name = "data"
-  static let nulls = Row(repeating: .null, count: Column.allCases.count)
+  static let nulls = Row(nulls: Column.allCases.count)
 
   static func schema(of database: Int) -> String {
     database == RedisLimits.functionDatabase ? "kv_functions" : "kv\(database)"

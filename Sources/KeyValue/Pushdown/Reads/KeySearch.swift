@@ -17,7 +17,7 @@ struct KeySearch {
   func keys(_ selection: KeySelection, _ condition: Expression?) throws(MVCCError) -> FoundKeys {
     let filter = condition.map { CompiledExpression(condition: $0) }
     let columns = condition?.columnsUsed.sorted() ?? []
-    var row = Row(repeating: .null, count: reader.codec.columnCount)
+    var row = Row(nulls: reader.codec.columnCount)
     var found: [[UInt8]] = []
     var rest: [KeyRange] = []
     switch selection {

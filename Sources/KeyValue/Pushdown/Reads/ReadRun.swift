@@ -40,7 +40,7 @@ struct ReadRun {
     guard columns.allSatisfy({ (0..<columnCount).contains($0) }) else {
       throw .statement(SQLError(.internalError, "a read names a column that the table does not have"))
     }
-    row = Row(repeating: .null, count: columnCount)
+    row = Row(nulls: columnCount)
     var pipeline = read.pipeline
     if case .rows(let projection, let limit) = pipeline.output {
       isStreaming = true

@@ -11,8 +11,9 @@ extension MutationRun {
   mutating func update(
     _ selection: KeySelection, filter: Expression?, _ assignments: [Assignment]
   ) throws(MVCCError) {
+    let isForOneRow = if case .points(let keys) = selection { keys.count == 1 } else { false }
     let assignments = try Self.checking { () throws(SQLError) in
-      try RowAssignments(assignments, columnCount: table.columns.count)
+      try RowAssignments(assignments, columnCount: target.codec.columnCount, isForOneRow: isForOneRow)
     }
     var updated: [(key: [UInt8], old: Row, new: Row)] = []
     try forEachRow(of: selection, filter: filter) { (run, key, row) throws(MVCCError) in

@@ -52,7 +52,7 @@ struct MutationRun {
 
   /// As `storedRow(at:)`, by a cursor that serves many of them.
   func storedRow(at key: [UInt8], by cursor: inout DocumentCursor) throws(MVCCError) -> Row? {
-    var row = Row(repeating: .null, count: target.codec.columnCount)
+    var row = Row(nulls: target.codec.columnCount)
     return try reader.get(key, by: &cursor, at: .max, columns: nil, into: &row) ? row : nil
   }
 
@@ -75,7 +75,7 @@ struct MutationRun {
         try body(&self, key, row)
       }
     case .ranges(let ranges):
-      var row = Row(repeating: .null, count: table.columns.count)
+      var row = Row(nulls: table.columns.count)
       for range in ranges where !range.isEmpty {
         var scan = try RowScan(reader.store, range, at: .max, overlay: reader.overlay)
         while try scan.next() {

@@ -15,7 +15,7 @@ import WriteAheadLog
 package actor TabletHost: LoopActor {
   nonisolated package let loop: any Loop
   nonisolated package var counters: TabletCounters.Values { environment.counters.values }
-  nonisolated package var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
+  nonisolated package let unownedExecutor: UnownedSerialExecutor
 
   nonisolated let environment: TabletEnvironment
   /// The node's hybrid time: what is proposed here next is later.
@@ -89,6 +89,7 @@ package actor TabletHost: LoopActor {
     self.environment = environment
     startTime = environment.runtime.clock.monotonicNanoseconds()
     loop = environment.loop
+    unownedExecutor = environment.loop.asUnownedSerialExecutor()
     rota = Rota(loopCount: environment.runtime.loops.count)
     memoryShare = MemoryShare(of: environment.runtime.memory)
     flusher = environment.runtime.blocking.makeWorker(named: "flush-\(name)")

@@ -252,6 +252,11 @@ extension TabletLeader {
     of id: TableID, version: UInt32, in transaction: TransactionContext?
   ) -> Result<WriteTarget, Refused> {
     let catalog = environment.catalog.current
+    if transaction != nil, let known = recentTargets[id], known.target.catalog === catalog, known.version == version,
+      known.held === tablet.relations[id], tablet.isCurrent(id, version)
+    {
+      return .success(known.target)
+    }
     guard let table = catalog.table(id, version: version) else {
       return .failure(Refused(answer: tablet.mismatch(id)))
     }
@@ -266,10 +271,12 @@ extension TabletLeader {
     }
     guard let held = tablet.held(table) else { return .failure(Refused(answer: tablet.answerToUnheld(table))) }
     guard !table.isFrozen else { return .failure(Refused(answer: .failed(.beingRewritten(table.name)))) }
-    return .success(
-      WriteTarget(
-        codec: held.codec, bounds: held.bounds, evaluator: held.evaluator,
-        limits: transaction == nil ? MutationLimits() : .ofTransaction, catalog: catalog))
+    let target = WriteTarget(
+      codec: held.codec, bounds: held.bounds, evaluator: held.evaluator,
+      limits: transaction == nil ? MutationLimits() : .ofTransaction, catalog: catalog)
+    // While a transaction changes the relation, the answer depends on who asks.
+    if transaction != nil, catalog.pending[id] == nil { recentTargets[id] = (version, held, target) }
+    return .success(target)
   }
 
   // MARK: With the locks

@@ -246,6 +246,7 @@ package final class TabletReplica {
     recentWrites?.idleTicks += 1
     if recentWrites?.idleTicks == RecentWrites.idleTicksMax { recentWrites = nil }
     leader?.spares.raceAgain()
+    leader?.recentTargets = [:]
     let time = now
     if raft.role == .leader {
       if ticksUnused < environment.settings.horizonIdleTicks { refreshHorizon() }

@@ -119,7 +119,7 @@ package enum TransactionStep: Sendable {
   /// time.
   case prepare(anchor: TabletID, lastKept: UInt32, binding: PrepareBinding? = nil)
   /// Commits: what is written here, and the transaction as a whole if there are `participants`. Answers the commit time.
-  case commit(CommitStep)
+  indirect case commit(CommitStep)
   /// Whether nobody else changed these rows after `after` and up to `through`. Nobody will, once it is answered.
   case validate([KeySelection], after: HybridTime, through: HybridTime)
   /// Takes back the writes of the statements after `statement`; refuses what is still on its way of those up to `through`.

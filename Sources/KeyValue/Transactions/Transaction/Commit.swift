@@ -86,7 +86,7 @@ struct Commit {
       throw error
     }
     var readSet = ReadSet(reads.byTablet)
-    readSet.follow(gateway.catalog)
+    if !reads.byTablet.isEmpty { readSet.follow(gateway.catalog) }
     var commit = Commit(
       transaction: transaction, deadline: deadline, participants: participants,
       validation: ReadValidation(readSet, of: transaction))

@@ -107,7 +107,7 @@ package struct CommitCoordinator: Sendable {
     self.participants = participants
     self.anchor = anchor?.tablet
     hasReads = !reads.isEmpty
-    let needed = participants.filter(\.isNeeded)
+    let needed = participants.lazy.filter(\.isNeeded)
     // Reads are validated, and the catalog's documents made, for a commit time that is known before the decision.
     isBinding =
       mayBind && needed.count > 1 && reads.isEmpty
@@ -136,6 +136,7 @@ package struct CommitCoordinator: Sendable {
         !participants.contains { $0.isNeeded && $0.pendingBytes > 0 }, "a commit without an anchor would drop writes")
       return others.isEmpty ? release(participants) : [.confirm(others)]
     }
+    if participants.allSatisfy(\.isNeeded) { return [firstStep(anchor)] }
     return release(participants.filter { !$0.isNeeded }) + [firstStep(anchor)]
   }
 

@@ -40,12 +40,13 @@ extension GatewayTransaction {
     while participants.contains(where: { gateway.catalog.isYetToName($0.tablet) }), router.now < giveUp {
       guard await router.loop.sleep(nanoseconds: 2_000_000) else { break }
     }
-    let results = await router.steps(participants.map { $0.addressed(step($0), of: id) }, deadline: deadline)
-    return zip(participants, results).map { participant, result in
-      guard case .success(.done(.split(let children))) = result else { return result }
-      let isKept = state.withLock { $0.participants.divide(participant.tablet.id, among: children) }
-      return isKept ? result : .failure(.transactionLost)
+    var results = await router.steps(participants.map { $0.addressed(step($0), of: id) }, deadline: deadline)
+    for place in results.indices {
+      guard case .success(.done(.split(let children))) = results[place] else { continue }
+      let isKept = state.withLock { $0.participants.divide(participants[place].tablet.id, among: children) }
+      if !isKept { results[place] = .failure(.transactionLost) }
     }
+    return results
   }
 
   /// Stages everything in these tablets, at the same time.

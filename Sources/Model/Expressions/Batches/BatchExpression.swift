@@ -213,7 +213,7 @@ package struct BatchExpression: Sendable {
     expression.collectColumnTypes(into: &types)
     let (kinds, result) = (types, expression.type.kind)
     return { (batch, context) throws(SQLError) -> Column in
-      var row = Row(repeating: .null, count: width)
+      var row = Row(nulls: width)
       var builder = ColumnBuilder(result)
       var bytes = 0
       var (held, others): ([(place: Int, values: [Datum])], [(place: Int, column: Column)]) = ([], [])

@@ -62,7 +62,7 @@ package struct GroupTable: Sendable {
 
   /// Takes one input row.
   package mutating func add(_ row: Row, _ context: EvaluationContext) throws(SQLError) {
-    if latest.count != groups.count { latest = Row(repeating: .null, count: groups.count) }
+    if latest.count != groups.count { latest = Row(nulls: groups.count) }
     for place in groups.indices { latest[place] = try groups[place].evaluate(row, context) }
     let start = position(of: latest) * calls.count
     for index in calls.indices { memoryEstimate += try calls[index].add(row, to: &states[start + index], context) }

@@ -29,7 +29,7 @@ package struct IndexModels: Sendable {
     holding bytes: [UInt8], ofPartition number: Int16, of index: IndexDescriptor, on table: TableDescriptor
   ) -> [Row] {
     let prefix = index.prefix(ofPartition: number)
-    let owner = prefix + Row(repeating: .null, count: table.keyPositions.count - prefix.count)
+    let owner = prefix + Row(nulls: table.keyPositions.count - prefix.count)
     return stride(from: 0, to: bytes.count, by: bytesPerEntry).enumerated().map { place, start -> Row in
       let term = [mark, UInt8(truncatingIfNeeded: place >> 8), UInt8(truncatingIfNeeded: place)]
       return prefix + [.bytes(term)] + owner + [.bytes(Array(bytes[start...].prefix(bytesPerEntry)))]

@@ -23,7 +23,7 @@ package struct PartitionFinder {
 
   /// - Parameter values: one for each of the positions, of its column's type.
   package func numbers(for values: [Datum]) -> Set<Int16> {
-    var row = Row(repeating: .null, count: columnCount)
+    var row = Row(nulls: columnCount)
     for (position, value) in zip(positions, values) { row[position] = value }
     return numbers(of: number, for: row)
   }

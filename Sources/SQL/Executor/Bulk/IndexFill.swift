@@ -47,14 +47,15 @@ package struct IndexFill: Sendable {
     }
     let keys = table.allKeys.asRanges.flatMap(ranges.intersection)
     limits.spillSources?.add(.ranges(keys), in: transaction.catalog)
-    let maker = IndexEntries(of: index, on: table, by: try await models(partition: partition))
+    let maker = IndexEntries(of: index, on: table)
+    let models = try await models(partition: partition)
     let scope = partition.map { PartitionScope(numbers: [$0]) } ?? table.scope(of: index)
     for range in ranges {
       var scan = WholeScan(
         of: table, positions: index.columnsUsed(of: table), scope: scope, within: range, in: transaction,
         deadline: deadline)
       while let count = try await scan.next({ row throws(SQLError) in
-        for entry in try maker.entries(for: row) { try writer.add(entry) }
+        for entry in try maker.entries(for: row, by: models) { try writer.add(entry) }
       }) {
         scanned(count)
         if try await !writer.makeRoom() { try await ingest() }

@@ -37,7 +37,7 @@ package struct WholeScan {
     guard let block = try await nextBlock() else { return nil }
     if block.count == 0 { return 0 }
     let types = positions.map { table.columns[$0].type.kind }
-    var row = Row(repeating: .null, count: table.columns.count)
+    var row = Row(nulls: table.columns.count)
     switch block {
     case .rows(let rows):
       for values in rows {

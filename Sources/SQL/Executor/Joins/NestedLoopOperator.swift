@@ -36,7 +36,7 @@ final class NestedLoopOperator: Operator {
       parameters = plan.parameters.map { CompiledExpression($0.value) }
       key = plan.key.map { (CompiledExpression($0.left), CompiledExpression($0.right)) }
       premise = plan.premise.map { CompiledExpression($0) }
-      padding = Row(repeating: .null, count: innerWidth)
+      padding = Row(nulls: innerWidth)
     }
   }
 

@@ -140,7 +140,7 @@ final class LeaderScan: Operator {
     }
     guard try scan.gate?.isTrue([], context) ?? true else { return }
     let search = scan.searches[0]
-    if search.toRow != nil { row = Row(repeating: .null, count: scan.width) }
+    if search.toRow != nil { row = Row(nulls: scan.width) }
     selection = scan.isGathered ? try gatheredKeys() : try search.selection(context)
   }
 

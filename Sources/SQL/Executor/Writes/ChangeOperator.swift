@@ -140,7 +140,7 @@ final class ChangeOperator: WriteOperator {
         lockedAt = run.writer.foreignWriteCount
         if current?.isStill(old) != true {
           if try await isChangedByTrigger(key, now: current, run) { throw .changedByTrigger(verb) }
-          row.replaceSubrange(..<columnCount, with: current?.row ?? Row(repeating: .null, count: columnCount))
+          row.replaceSubrange(..<columnCount, with: current?.row ?? Row(nulls: columnCount))
           (isMatched, isNewer) = (false, true)
           if current != nil { isMatched = try await recheck(of: row, foundAs: found).holds(for: row) }
           continue

@@ -22,9 +22,9 @@ package struct EntryChanges {
 
   private var index: IndexDescriptor { _read { yield maker.index } }
 
-  package mutating func add(_ change: RowChange) throws(SQLError) {
+  package mutating func add(_ change: RowChange, by models: IndexModels = IndexModels()) throws(SQLError) {
     if index.isInverted {
-      let (gone, new) = try maker.difference(of: change)
+      let (gone, new) = try maker.difference(of: change, by: models)
       for entry in gone { removed.append(try relation.documentKey(for: entry)) }
       if index.state == .writeOnly { unfilled += gone }
       if index.state.addsEntries { added += new }

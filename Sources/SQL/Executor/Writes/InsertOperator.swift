@@ -107,10 +107,13 @@ final class InsertOperator: WriteOperator {
   /// - Returns: whether they are the last.
   private func admit(by inserter: RowInserter) async throws(SQLError) -> Bool {
     let rowsMax = inserter.isRowByRow && !inserter.mayWaitForTriggers ? 1 : executor.limits.queriedBatchRows
-    let storing: RowStoring = { [self] () throws(SQLError) in
-      if window.isEmpty { return }
-      if exchange(&isFirstWindow, with: false) { try await beginMany(inserter) }
-      try await inserter.store(exchange(&window, with: []))
+    var storing: RowStoring?
+    if inserter.hasTriggersBefore {
+      storing = { [self] () throws(SQLError) in
+        if window.isEmpty { return }
+        if exchange(&isFirstWindow, with: false) { try await beginMany(inserter) }
+        try await inserter.store(exchange(&window, with: []))
+      }
     }
     var (count, bytes) = (0, 0)
     while count < rowsMax, bytes < Self.windowBytesMax {

@@ -71,6 +71,9 @@ package final class RowInserter: @unchecked Sendable {
   /// Whether its rows also get the checks that a tablet makes by itself: a replica skips foreign keys.
   package var isQuiet: Bool { runsNoFunction && !executor.settings.isReplica }
 
+  /// Whether `admit` fires triggers.
+  var hasTriggersBefore: Bool { !insert.steps.before.isEmpty }
+
   /// The rows that it has stored.
   package var count: Int { output.count }
 
@@ -80,7 +83,7 @@ package final class RowInserter: @unchecked Sendable {
   }
 
   /// - Parameter storing: stores the earlier rows, where a trigger could see them.
-  func admit(_ row: Row, storing: @escaping RowStoring) async throws(SQLError) -> Row? {
+  func admit(_ row: Row, storing: RowStoring?) async throws(SQLError) -> Row? {
     insert.storeAdmitted = storing
     defer { insert.storeAdmitted = nil }
     return try await insert.admit(RowChange(old: nil, new: row))?.new

@@ -104,7 +104,7 @@ struct RowProgram {
     if subqueryCount == 0 { return row }
     // The computed columns of a view count towards the width, and no expression reads their places.
     let own = row.prefix(width)
-    return Array(own) + Row(repeating: .null, count: width + subqueryCount - own.count)
+    return Array(own) + Row(nulls: width + subqueryCount - own.count)
   }
 }
 

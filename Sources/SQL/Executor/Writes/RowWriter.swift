@@ -241,7 +241,7 @@ final class RowWriter {
     try await send(changes, parts.subtracting(.claims))
     let width = table.columns.count
     let rows = changes.compactMap { change -> Row? in
-      change.new.map { $0 + (change.old ?? Row(repeating: .null, count: width)) + [.bool(change.old != nil)] }
+      change.new.map { $0 + (change.old ?? Row(nulls: width)) + [.bool(change.old != nil)] }
     }
     try await held?.rows.append(rows)
     try await follow(entries, areClaimed: false)

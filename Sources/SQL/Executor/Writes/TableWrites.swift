@@ -147,11 +147,10 @@ final class TableWrites: Sendable {
     for index in indexes {
       let concernedCount = changes.count { !$0.keeps(index.columns) }
       if concernedCount == 0 || parts.isDisjoint(with: .indexes) { continue }
-      let maker =
-        models[index.relation.id].map { IndexEntries(of: index.entries.index, on: table, by: $0) } ?? index.entries
+      let own = models[index.relation.id] ?? IndexModels()
       func entries(of changes: [RowChange]) throws(SQLError) -> EntryChanges {
-        var entries = EntryChanges(maker, relation: index.relation)
-        for change in changes { try entries.add(change) }
+        var entries = EntryChanges(index.entries, relation: index.relation)
+        for change in changes { try entries.add(change, by: own) }
         return entries
       }
       let concerned = concernedCount == changes.count ? changes : changes.filter { !$0.keeps(index.columns) }
@@ -163,7 +162,7 @@ final class TableWrites: Sendable {
       try (adding.count == concerned.count ? all : entries(of: adding)).addAdditions(to: &additions)
       if let key = index.global, !adding.isEmpty {
         let released = parts.contains(.entries) ? concerned.compactMap(\.old) : []
-        try writes.global.add(adding.compactMap(\.new), releasing: released, of: key, maker)
+        try writes.global.add(adding.compactMap(\.new), releasing: released, of: key, index.entries)
       }
       if let exclusion = index.exclusion, !adding.isEmpty {
         writes.excluded.append((exclusion, adding.compactMap(\.new)))

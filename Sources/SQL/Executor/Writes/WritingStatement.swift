@@ -7,7 +7,7 @@ import SessionState
 import Values
 
 /// The session, as a statement that changes rows needs it.
-package protocol WritingSession: Sendable {
+package protocol WritingSession: AnyObject, Sendable {
   /// The statement's transaction. A statement that is one request to a leader never asks for it.
   func transaction() async throws(SQLError) -> any Transaction
   /// Evaluates the trigger's `WHEN`.

@@ -143,7 +143,7 @@ final class RoutineFrame {
   init(_ site: CallSite, _ arguments: Row, sink: any ResultSink) {
     let routine = site.routine
     (self.site, self.routine, self.sink) = (site, routine, sink)
-    var (values, declarations) = (Row(repeating: .null, count: routine.rules.count), routine.declarations)
+    var (values, declarations) = (Row(nulls: routine.rules.count), routine.declarations)
     for (variable, argument, lacksShape) in routine.inputs {
       values[variable] = arguments[argument]
       if lacksShape { declarations[variable].type = routine.type(of: values[variable], declarations[variable].type) }
@@ -191,7 +191,7 @@ final class RoutineFrame {
   /// - Parameter row: nil where the query has found none.
   func queue(_ row: Row?, _ fields: [RecordValue.Field], domains: [DeclaredType?] = [], for targets: [Program.Target]) {
     var type: SQLType?
-    queue(row ?? Row(repeating: .null, count: fields.count), fields, domains: domains, for: targets, as: &type)
+    queue(row ?? Row(nulls: fields.count), fields, domains: domains, for: targets, as: &type)
   }
 
   /// - Parameter type: of such rows, once it is known.

@@ -35,7 +35,7 @@ extension SQLSession {
       of: plan.call, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink
     ) { result in
       guard yieldsFields else { return [result] }
-      return if case .record(let row) = result { row.values } else { Row(repeating: .null, count: width) }
+      return if case .record(let row) = result { row.values } else { Row(nulls: width) }
     }
     if transaction?.data != nil { transaction?.noteStatement() }
     guard let columns = execution.plan.columns else { return .command(tag: "CALL") }

@@ -15,24 +15,20 @@ extension SQLSession {
   /// - Parameter planned: knows the keys that it reads.
   func prepareWrites(of executor: inout Executor, within planned: PlannedStatement?, sink: any ResultSink) {
     transaction?.watchLocks(of: &executor)
-    let evaluation = executor.evaluation
-    prepareWrites(of: &executor, sink: sink) { [catalog] in planned?.keys(in: catalog, evaluation) ?? [.everything] }
+    prepareWrites(of: &executor, reading: planned.map { .keys($0, executor.evaluation) } ?? .everything, sink: sink)
   }
 
   /// The executor of a new statement that changes rows.
   func writing(_ given: consuming Executor, sink: any ResultSink) -> Executor {
-    prepareWrites(of: &given, sink: sink) { [] }
+    prepareWrites(of: &given, reading: .nothing, sink: sink)
     return given
   }
 
-  /// - Parameter scope: the keys that it reads, if it has no transaction yet.
-  private func prepareWrites(
-    of executor: inout Executor, sink: any ResultSink, scope: @escaping @Sendable () -> [KeyRange]
-  ) {
+  private func prepareWrites(of executor: inout Executor, reading scope: SessionOfWrites.Scope, sink: any ResultSink) {
     attachValues(to: &executor, sink: sink)
-    let triggers = TriggerCalls(from: CallingStatement(of: executor, in: catalog), in: self, sink: sink)
+    let caller = CallingStatement(of: executor, in: catalog)
     let statement = WritingStatement(
-      SessionOfWrites(session: self, triggers: triggers, scope: scope), deferred: deferredEvents(sink: sink),
+      SessionOfWrites(self, for: caller, reading: scope, sink: sink), deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart,
       moves: portals.contains { $0.current != nil } ? portals.all.compactMap(\.portal.current?.moves) : [],
       for: executor)
@@ -103,23 +99,6 @@ extension SQLSession {
         return values
       }
     }
-  }
-}
-
-private struct SessionOfWrites: WritingSession {
-  let session: SQLSession
-  let triggers: TriggerCalls
-  let scope: @Sendable () -> [KeyRange]
-
-  func transaction() async throws(SQLError) -> any Transaction { try await session.beginWrites(reading: scope) }
-
-  func holds(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Bool {
-    if event.trigger.condition == nil { return true }
-    return try await triggers.holds(event, beforeStatements)
-  }
-
-  func fire(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Row? {
-    try await triggers.fire(event, beforeStatements)
   }
 }
 

@@ -24,6 +24,7 @@ package actor SQLSession: Session, LoopActor {
   let limits: SessionLimits
   let facts: SessionFacts
   package nonisolated let loop: any Loop
+  package nonisolated let unownedExecutor: UnownedSerialExecutor
   /// Where its queries compute that are more than a few rows by their keys.
   let queryLoop: any Loop
   /// Nil without a cluster.
@@ -104,8 +105,6 @@ package actor SQLSession: Session, LoopActor {
   /// The portal whose statement runs.
   var runningPortal: Portal? { if case .portal(let portal)? = current { portal } else { nil } }
 
-  package nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
-
   init(
     dataPlane: any DataPlane, clock: any Clock, random: any RandomSource, limits: SessionLimits, settings: Settings,
     facts: SessionFacts, registry: SessionRegistry, sharedPlans: SharedPlans, loop: any Loop,
@@ -128,6 +127,7 @@ package actor SQLSession: Session, LoopActor {
     routines.author = facts.author
     standIn = facts.gatewayNeed.map(StandIn.init)
     self.loop = loop
+    unownedExecutor = loop.asUnownedSerialExecutor()
     self.admission = admission
     if let admission { queryLoop = admission.queryLoop } else { queryLoop = loop }
     portals = Portals(countMax: limits.portalsMax)

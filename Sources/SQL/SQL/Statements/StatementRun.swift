@@ -124,7 +124,7 @@ struct StatementRun {
       let catalogVersion = session.catalog.version
       let effects = StatementEffects(in: session, runsRoutines: execution.plan.runsRoutines)
       // What was read before is of an older snapshot.
-      execution.executor.commonRows = CommonRows()
+      execution.executor.forgetCommonRows()
       do throws(SQLError) {
         if let data, let near = planned.near { try await choose(near, in: data, session) }
         if isolation == .serializable { try await execution.executor.notePartitions(readBy: execution.plan) }
@@ -208,17 +208,19 @@ struct StatementRun {
   }
 
   /// Counts the rows that the statement has changed.
-  private func result(of count: Int, inWith: Int = 0, _ rows: any Operator, _ session: isolated SQLSession)
+  private func result(
+    of count: Int, inWith: Int = 0, _ rows: @autoclosure () -> any Operator, _ session: isolated SQLSession
+  )
     -> StatementResult
   {
     let plan = execution.plan
     session.transaction?.noteWrite(of: count, inWith: inWith, by: plan)
     let compiled = CompiledWrites.of(plan)
-    guard let table = compiled.table else { return .rows(rows, columns: plan.columns, .select, count: nil) }
+    guard let table = compiled.table else { return .rows(rows(), columns: plan.columns, .select, count: nil) }
     guard let tag = compiled.tag else { return .command(tag: "MERGE \(count)") }
     session.transaction?.rowsChanged.change(table, default: RowChanges()) { $0.add(count, by: tag) }
     guard let columns = plan.columns else { return .command(tag: tag.tag(count: count)) }
-    return .rows(rows, columns: columns, tag, count: count)
+    return .rows(rows(), columns: columns, tag, count: count)
   }
 
   /// A query, which may lock its rows, or `EXPLAIN`.

@@ -32,8 +32,9 @@ extension MemoryDataPlane {
             models.set(try? method.model(from: part?.last?.byteArray() ?? []), ofPartition: number)
           }
         }
-        let maker = IndexEntries(of: index, on: table, by: models)
-        let expected = (rows[table.storage] ?? [:]).values.flatMap { (try? maker.entries(for: $0)) ?? [] }.map(bytes)
+        let maker = IndexEntries(of: index, on: table)
+        let expected = (rows[table.storage] ?? [:]).values.flatMap { (try? maker.entries(for: $0, by: models)) ?? [] }
+          .map(bytes)
         let entries = stored.map(bytes)
         if expected.count != entries.count || Set(expected) != Set(entries) {
           faults.append("\(index.name) has \(entries.count) entries for \(expected.count) rows, or other ones")

@@ -278,6 +278,13 @@ final class MemoryTransaction: Transaction {
     return result
   }
 
+  func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow] {
+    try await lock.rows(
+      in: lock.isNewest
+        ? readNewest(lock.read, locking: lock.locking, deadline: deadline)
+        : read(lock.read, locking: lock.locking, deadline: deadline))
+  }
+
   func readNewest(
     _ read: TableRead, locking: RowLocking, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {

@@ -21,10 +21,10 @@ struct RelationUses: Sendable {
 
   @inline(__always)
   private mutating func change(_ relation: TableID, _ body: (inout Use) -> Void) {
-    var use = uses[relation] ?? Use()
-    body(&use)
-    precondition(use.firstWrite == nil || use.firstLock != nil, "rows of \(relation) are written and not locked")
-    uses[relation] = use
+    uses.change(relation, default: Use()) { use in
+      body(&use)
+      precondition(use.firstWrite == nil || use.firstLock != nil, "rows of \(relation) are written and not locked")
+    }
   }
 
   // MARK: Versions and storages
@@ -33,7 +33,10 @@ struct RelationUses: Sendable {
 
   /// The oldest versions under which it has written to relations, in no order.
   var writtenVersions: [(relation: TableID, version: UInt32)] {
-    uses.compactMap { relation, use in use.oldestVersion.map { (relation, $0) } }
+    var all: [(relation: TableID, version: UInt32)] = []
+    all.reserveCapacity(uses.count)
+    for (relation, use) in uses { if let version = use.oldestVersion { all.append((relation, version)) } }
+    return all
   }
 
   var storages: [TableID: StorageID] { uses.reduce(into: [:]) { $0[$1.key] = $1.value.storage } }

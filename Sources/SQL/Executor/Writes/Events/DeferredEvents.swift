@@ -31,9 +31,11 @@ package final class DeferredEvents: @unchecked Sendable {
   private var taken: [Int] = []
   private var modes = Modes()
   private var byteCount = 0
-  private let memory: MemoryShare
+  private let budget: MemoryBudget?
+  /// Most transactions defer nothing.
+  private lazy var memory = MemoryShare(of: budget)
 
-  package init(memory: MemoryBudget?) { self.memory = MemoryShare(of: memory) }
+  package init(memory: MemoryBudget?) { budget = memory }
 
   package var isEmpty: Bool { pending.isEmpty }
   package var hasTriggers: Bool { pending.contains { entries[$0].event.reaction.isTrigger } }

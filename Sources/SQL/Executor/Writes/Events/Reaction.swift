@@ -198,7 +198,7 @@ final class Reaction: Sendable {
   func essentials(of change: RowChange) -> RowChange {
     if isTrigger { return change }
     func narrowed(_ row: Row) -> Row {
-      var kept = Row(repeating: .null, count: row.count)
+      var kept = Row(nulls: row.count)
       for position in columns { kept[position] = row[position] }
       for position in table.keyPositions { kept[position] = row[position] }
       return kept

@@ -55,7 +55,7 @@ extension Interpreter {
   func prepare(_ fragment: Fragment, _ session: isolated SQLSession) -> Prepared {
     let statement = cached(fragment, session)
     // The other variables need not travel to the tablets.
-    var parameters = Row(repeating: .null, count: frame.declarations.count)
+    var parameters = Row(nulls: frame.declarations.count)
     for variable in fragment.mentioned { parameters[variable] = frame.values[variable] }
     for (_, variable) in statement.arguments?.tables ?? [] { parameters[variable] = frame.values[variable] }
     return (statement, parameters)

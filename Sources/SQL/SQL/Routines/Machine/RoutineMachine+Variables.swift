@@ -91,7 +91,7 @@ extension RoutineMachine {
       return
     }
     var values = row.takeFields()
-    if values.count != known.fields.count { values = Row(repeating: .null, count: known.fields.count) }
+    if values.count != known.fields.count { values = Row(nulls: known.fields.count) }
     replace(path.dropFirst(), in: &values[place], known.fields[place].type, by: new, routine)
     row = .record(RecordValue(values, fields: known.fields))
   }
@@ -123,7 +123,7 @@ extension RoutineMachine {
     if declared == nil || type.holdsRows, value.type.isSame(as: type) || value.datum.isNull { return value.datum }
     if case .record(let row) = value.datum, type.kind == .record {
       guard let known = routine.rowType(type, environment) else { return value.datum }
-      var values = Row(repeating: .null, count: known.fields.count)
+      var values = Row(nulls: known.fields.count)
       for place in 0..<min(values.count, row.values.count) {
         let given = TypedValue(row.values[place], routine.type(of: row.values[place], row.fields[place].type))
         guard let new = try converted(given, to: known.fields[place].type, known.domains[place], routine) else {
