@@ -41,6 +41,8 @@ let sealed = strict + [.enableUpcomingFeature("MemberImportVisibility")]
 let strictMemory: [SwiftSetting] =
   common + [
     .strictMemorySafety(),
+    // This form wins over the flag of `tools/build`.
+    .unsafeFlags(["-Xfrontend", "-enforce-exclusivity=checked"]),
     .enableExperimentalFeature("Lifetimes"),
   ]
 

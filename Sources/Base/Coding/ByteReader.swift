@@ -58,7 +58,9 @@ public struct ByteReader: Sendable {
   /// so a hostile count never allocates.
   @inlinable public mutating func readCount(minimumSize: Int = 1) throws(CodingError) -> Int {
     let count = try readVarint()
-    guard count <= UInt64(remaining / max(1, minimumSize)) else { throw .malformed(what: "count") }
+    guard count <= UInt64(minimumSize > 1 ? remaining / minimumSize : remaining) else {
+      throw .malformed(what: "count")
+    }
     return Int(count)
   }
 

@@ -1,43 +1,28 @@
 import Glibc
 import NIOCore
+import Runtime
 import SQL
 import Security
-import Synchronization
 
 /// A NIO channel as a connection sees it.
 final class ChannelSocket: ClientSocket {
   private let channel: any Channel
-  /// The channel's socket, for as long as the channel is active.
-  private let descriptor: CInt?
-  /// Writes that the channel has not finished.
-  private let queuedCount = Atomic(0)
+  private let writer: SocketWriter
   let peer: ClientAddress
   private static let polledBytes = 1_024
 
   init(_ channel: any Channel) {
     self.channel = channel
-    descriptor = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) { $0 }
+    writer = SocketWriter(channel)
     peer = ClientAddress(channel.remoteAddress)
   }
 
-  var isWritable: Bool { queuedCount.load(ordering: .relaxed) == 0 || channel.isWritable || !channel.isActive }
+  var isWritable: Bool { writer.isIdle || channel.isWritable || !channel.isActive }
 
-  /// Writes straight to the socket: the bytes are encrypted already, and no handler changes them. The channel queues what the socket does not
-  /// take, and meets its errors.
-  func send(_ bytes: ByteBuffer) {
-    var sent = 0
-    if let descriptor, queuedCount.load(ordering: .relaxed) == 0, channel.isActive {
-      sent = bytes.withUnsafeReadableBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, CInt(MSG_NOSIGNAL)) }
-      if sent == bytes.readableBytes { return }
-    }
-    var rest = bytes
-    rest.moveReaderIndex(forwardBy: max(0, sent))
-    queuedCount.add(1, ordering: .relaxed)
-    channel.writeAndFlush(rest).whenComplete { _ in self.queuedCount.subtract(1, ordering: .relaxed) }
-  }
+  func send(_ bytes: ByteBuffer) { writer.write(bytes) }
 
   func poll(until deadline: NIODeadline, takes: Bool) -> ByteBuffer? {
-    guard let descriptor, channel.isActive else { return nil }
+    guard let descriptor = writer.descriptor, channel.isActive else { return nil }
     var bytes = ByteBuffer()
     repeat {
       let count = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.polledBytes) {
@@ -57,7 +42,7 @@ final class ChannelSocket: ClientSocket {
   }
 
   func set(_ keepalive: Keepalive) {
-    guard let descriptor, channel.isActive else { return }
+    guard let descriptor = writer.descriptor, channel.isActive else { return }
     // Each with the most that Linux takes.
     let options = [
       (TCP_KEEPIDLE, min(keepalive.idleSeconds, 32_767)), (TCP_KEEPINTVL, min(keepalive.intervalSeconds, 32_767)),

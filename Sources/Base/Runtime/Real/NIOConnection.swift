@@ -14,6 +14,8 @@ final class NIOConnection: Connection, TurnEndObserver, @unchecked Sendable {
 
   private let channel: any Channel
   private let loop: NIOLoop
+  /// Made at the first write, when the channel has its socket.
+  private lazy var writer = SocketWriter(channel)
   private var pending = ByteBuffer()
   private var isFlushScheduled = false
   /// What the user was told last.
@@ -65,8 +67,8 @@ final class NIOConnection: Connection, TurnEndObserver, @unchecked Sendable {
     if bytes.readableBytes <= Self.copyLimit {
       pending.writeImmutableBuffer(bytes)
     } else {
-      writePending()
-      channel.write(bytes, promise: nil)
+      if pending.readableBytes > 0 { writer.queue(exchange(&pending, with: ByteBuffer())) }
+      writer.queue(bytes)
     }
     if !isFlushScheduled {
       isFlushScheduled = true
@@ -83,32 +85,28 @@ final class NIOConnection: Connection, TurnEndObserver, @unchecked Sendable {
     callbacks?.writable(isWritable)
   }
 
-  private func writePending() {
-    if pending.readableBytes == 0 { return }
-    channel.write(pending, promise: nil)
-    // The channel still holds the bytes, so clearing the buffer would copy.
-    pending = ByteBuffer()
+  private func flush() {
+    guard pending.readableBytes > 0 else { return channel.flush() }
+    var bytes = exchange(&pending, with: ByteBuffer())
+    writer.write(bytes)
+    // Mostly the socket has taken all. If not, the channel holds the buffer, and clearing it would copy.
+    if writer.isIdle, pending.readableBytes == 0, bytes.capacity <= Self.copyLimit {
+      bytes.clear()
+      pending = bytes
+    }
   }
 
   func turnEnded() {
     isFlushScheduled = false
     if end != nil { return }
-    var sent = pending
-    writePending()
-    channel.flush()
-    // Mostly the socket has taken all, and the channel has let go of the buffer.
-    if pending.readableBytes == 0, sent.capacity <= Self.copyLimit {
-      sent.clear()
-      pending = sent
-    }
+    flush()
     tellWritability()
   }
 
   func close() {
     loop.checkIsolated()
     if end != nil { return }
-    writePending()
-    channel.flush()
+    flush()
     channel.close(promise: nil)
   }
 
