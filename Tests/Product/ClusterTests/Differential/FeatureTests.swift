@@ -16,7 +16,7 @@ extension ClusterTests {
         "text_search", "jsonpath", "inverted_indexes", "frequent_terms", "narrowed_reads", "merged_queries",
         "merged_views",
         "exclusion_constraints", "shown_expressions", "only_and_locks", "views_over_rows",
-        "row_null_tests", "variable_collations", "call_collations", "own_calls", "relative_times",
+        "row_null_tests", "variable_collations", "call_collations", "own_calls", "relative_times", "far_times",
         "trigrams", "index_conditions", "documents", "other_spellings",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "plpgsql_expressions", "kept_domains", "untouched_rows", "namesakes", "search_paths", "acting_roles",
