@@ -7,12 +7,14 @@ import Schema
 extension SQLSession {
   /// The time as of which a statement reads; nil where it has to see what is newest. What is written must not depend on old
   /// rows, so this is for read-only transactions, and for queries outside of blocks.
-  func staleTime(writes: Bool, query: SelectPlan?) -> HybridTime? {
+  func staleTime(writes: Bool, query: () -> SelectPlan?) -> HybridTime? {
     guard !writes, readTime == nil, transaction?.wantsNewest == false, settings.isReadOnly || isAlone else {
       return nil
     }
     let milliseconds = settings.stalenessMilliseconds
-    guard milliseconds > 0, query?.callsRoutineInPolicy != true else { return nil }
+    if milliseconds == 0 { return nil }
+    let query = query()
+    if query?.callsRoutineInPolicy == true { return nil }
     let now = clock.wallMicroseconds()
     let oldest = HybridTime(microseconds: now - min(now, UInt64(milliseconds) * 1000))
     return lastDefinition(after: oldest, for: isAlone ? query : nil) ?? oldest

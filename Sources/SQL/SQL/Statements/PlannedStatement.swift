@@ -16,6 +16,8 @@ final class PlannedStatement: Sendable {
   /// Whether the session's loop may carry the plan out.
   let isCheap: Bool
   let callsStableFunctionForRows: Bool
+  /// Set for a query that locks rows, or whose inner queries do.
+  let lockStrength: RowLockStrength?
   /// For `EXPLAIN`, that of the statement which it explains.
   let shape: StatementShape
   let writePlan: WritePlan?
@@ -37,6 +39,7 @@ final class PlannedStatement: Sendable {
     planningNanoseconds = nanoseconds
     isCheap = plan.isCheap(in: context.catalog)
     callsStableFunctionForRows = plan.callsStableFunctionForRows
+    lockStrength = if case .select(let query) = plan.body { query.innermostLocking?.strength } else { nil }
     let explained: StatementPlan? = if case .explain(let inner) = plan.body { inner.statement } else { nil }
     var write: WritePlan?
     if context.optimizes, plan.slots.isEmpty {

@@ -105,7 +105,6 @@ struct StatementRun {
       return .rows(ListedRows(rows), columns: execution.plan.columns, .select, count: nil)
     }
     while true {
-      let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
       let access = planned.near == nil ? execution.plan.rowAccess : .several
       let data = try session.dataTransaction(for: access, writes: execution.plan.writes, query: query)
       let isolation = data?.options.isolation ?? .readCommitted
@@ -231,23 +230,21 @@ struct StatementRun {
       let lines = try await ExplainRun(plan, execution, sink: sink).lines(in: session)
       return .rows(ListedRows(lines), columns: columns, .explain, count: nil)
     }
-    guard case .select(let plan) = execution.plan.body else {
-      throw SQLError(.internalError, "a statement that is no query")
-    }
-    if let locking = plan.innermostLocking {
-      try session.requireWritable("SELECT \(locking.strength.clause)")
-      if let rows = try await lockedRows(of: plan, session) {
-        return .rows(rows, columns: columns, .select, count: nil)
-      }
+    if let strength = (execution.planned ?? planned).lockStrength {
+      try session.requireWritable("SELECT \(strength.clause)")
+      if let rows = try await lockedRows(session) { return .rows(rows, columns: columns, .select, count: nil) }
     }
     if route(session) == .leaderQuery, let rows = try await rowsAtLeader(session) {
       return .rows(ListedRows(rows), columns: columns, .select, count: nil)
     }
-    return .rows(try await open(plan, session), columns: columns, .select, count: nil)
+    guard let query else { throw SQLError(.internalError, "a statement that is no query") }
+    return .rows(try await open(query, session), columns: columns, .select, count: nil)
   }
 
+  private var query: SelectPlan? { if case .select(let plan) = execution.plan.body { plan } else { nil } }
+
   /// - Returns: nil where the query's operators lock the rows.
-  private mutating func lockedRows(of plan: SelectPlan, _ session: isolated SQLSession) async throws(SQLError)
+  private mutating func lockedRows(_ session: isolated SQLSession) async throws(SQLError)
     -> (any Operator)?
   {
     let locksAtFetch = execution.statement.reader == .cursor
@@ -259,7 +256,8 @@ struct StatementRun {
     }
     session.transaction?.noteWrite(of: 0)
     session.transaction?.watchLocks(of: &execution.executor)
-    return locksAtFetch ? try await LockingCursor(plan, execution.executor, on: session.queryLoop) : nil
+    guard locksAtFetch, let query else { return nil }
+    return try await LockingCursor(query, execution.executor, on: session.queryLoop)
   }
 
   /// - Parameter declined: gets the rows of an insert that the leader has not taken, with the numbers that they have drawn.

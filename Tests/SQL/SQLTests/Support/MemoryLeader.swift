@@ -31,9 +31,12 @@ extension MemoryDataPlane {
 
   func run(_ read: LeaderRead, over view: MemoryDataPlane) -> LeaderOutcome {
     let tablet = MemoryTablet(view, read.tablet, rowsMax: state.withLock { $0.leaderRowsMax })
-    guard let rows = try? read.plan.run(over: tablet, read.context) else {
+    let rows: [Row]
+    do throws(SQLError) {
+      rows = try read.plan.run(over: tablet, read.context)
+    } catch {
       if tablet.rowsRead > 0 { note("stop at the leader") }
-      return .failed
+      return .failed(error)
     }
     note("run at the leader")
     read.meter?.countRoundTrip()
