@@ -181,7 +181,7 @@ struct ScanDescriber {
     }
     func text(of bound: KeyPlan.Bound) -> String {
       guard !isGeneric, case .call(let id, _, _) = bound.value, id == .prefixStart || id == .prefixEnd else {
-        return deparser.text(bound.value)
+        return deparser.text(bound.value.usualTimeBound)
       }
       return deparser.text(bound.value.foldConstants(executor.evaluation))
     }
