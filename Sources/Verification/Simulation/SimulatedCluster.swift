@@ -207,10 +207,17 @@ package final class SimulatedCluster {
     if let failure = registry.firstFailure { throw failed(failure) }
     for node in members {
       try run(on: first, limitNanoseconds: 300_000_000_000) { core in
-        do {
-          _ = try await core.gateway.change(.node(NodeID(UInt32(node)), isLeaving: false), deadline: nil)
-        } catch let error as SQLError where error.state == .undefinedObject {
-          // It has joined, and is not registered yet.
+        for attemptsLeft in (0..<10).reversed() {
+          do {
+            _ = try await core.gateway.change(.node(NodeID(UInt32(node)), isLeaving: false), deadline: nil)
+            return
+          } catch let error as SQLError where error.state == .undefinedObject {
+            // It has joined, and is not registered yet.
+            return
+          } catch let error as SQLError where error.state == .diskFull && attemptsLeft > 0 {
+            // The catalog's leader has yet to notice that its disk has room again.
+            await core.runtime.loops[0].sleep(nanoseconds: 1_000_000_000)
+          }
         }
       }
     }
