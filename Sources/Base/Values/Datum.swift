@@ -38,7 +38,7 @@ public enum Datum: Sendable {
 public typealias Row = [Datum]
 
 extension Row {
-  /// Several times as fast as `init(repeating:count:)`, which copies each value through the type's metadata.
+  /// A row of NULLs. `init(repeating:count:)` would copy each value through the type's metadata.
   package init(nulls count: Int) {
     self.init()
     reserveCapacity(count)

@@ -274,7 +274,7 @@ extension TabletLeader {
     let target = WriteTarget(
       codec: held.codec, bounds: held.bounds, evaluator: held.evaluator,
       limits: transaction == nil ? MutationLimits() : .ofTransaction, catalog: catalog)
-    // While a transaction changes the relation, the answer depends on who asks.
+    // The leader keeps no target of a relation that a transaction is changing: it must refuse all other transactions.
     if transaction != nil, catalog.pending[id] == nil { recentTargets[id] = (version, held, target) }
     return .success(target)
   }
