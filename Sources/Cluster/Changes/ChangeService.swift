@@ -182,8 +182,8 @@ package final class ChangeService: ReplicationPlane {
   {
     func answer(_ values: KeyValuePairs<String, Datum>) async throws(SQLError) {
       let columns = values.map { ResultColumn(name: $0.key, type: $0.key == "timeline" ? .int4 : .text) }
-      try await sink.columns(columns)
-      try await sink.rows([values.map(\.value)], columns: columns, settings: .standard)
+      sink.columns(columns)
+      try await sink.send([values.map(\.value)], columns: columns, settings: .standard)
     }
     switch try ReplicationCommand(command) {
     case .identify:
@@ -205,7 +205,7 @@ package final class ChangeService: ReplicationPlane {
       return "DROP_REPLICATION_SLOT"
     case .start(let name, let position, let options):
       try await start(name, at: position, options, for: caller, sink: sink)
-      try await sink.complete(tag: "COPY 0")
+      sink.complete(tag: "COPY 0")
       return "START_REPLICATION"
     }
   }

@@ -15,7 +15,7 @@ extension ClientConnection {
       // Without ALPN, an attacker could have sent a client of another protocol here.
       if beganWithTLS, tls?.hasAgreedOnProtocol != true { return close() }
       machine.received(packet, bytesBehind: decoder.bufferedBytes, effects: &effects)
-      await carryOut()
+      while !carryOutEffects(), let request = login.take() { await authenticate(request) }
     }
   }
 
@@ -110,6 +110,9 @@ extension ClientConnection {
         user: request.user, database: request.database, settings: request.settings.map { ($0.name, $0.value) },
         processID: key.processID, loop: loop)
       self.session = session
+      requester = Requester(sink: self, needsAdmission: true) { result in
+        self.onOwnLoop(with: result) { $0.resume(with: $1) }
+      }
       services.cancelKeys.attach(session, to: key)
       var client = SessionClient(address: socket.peer.host.isEmpty ? nil : socket.peer.host) {
         [weak self, loop] error in

@@ -1,4 +1,5 @@
 import NIOCore
+import Runtime
 import SQL
 import SessionState
 import Values
@@ -7,29 +8,39 @@ import Values
 // enough, and waits where the client does not keep up.
 
 extension ClientConnection: ResultSink {
-  package func columns(_ columns: [ResultColumn]) async throws(SQLError) {
-    send(.rowDescription(columns))
-    try await drain()
+  package nonisolated func columns(_ columns: [ResultColumn]) {
+    onOwnLoop(with: columns) { $0.send(.rowDescription($1)) }
   }
 
-  package func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) async throws(SQLError) {
-    if isOver { throw Self.clientGone }
-    counters.rowsSent &+= rows.count
+  package nonisolated func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings)
+    throws(SQLError) -> Int
+  {
+    try onOwnLoop(with: (rows, columns, settings)) { connection, given in
+      Result { () throws(SQLError) in try connection.write(given.0, columns: given.1, settings: given.2) }
+    }.get()
+  }
+
+  private func write(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) throws(SQLError) -> Int
+  {
+    var count = 0
     for row in rows {
+      if mustDrain { break }
       try rowWriter.write(row, columns: columns, settings: settings, into: &out)
-      if out.readableBytes >= services.settings.flushBytes { try await drain() }
+      count += 1
     }
+    counters.rowsSent &+= count
+    return count
   }
 
-  package func complete(tag: String) async throws(SQLError) {
-    send(.commandComplete(tag: tag))
-    try await drain()
+  package nonisolated func complete(tag: String) { onOwnLoop(with: tag) { $0.send(.commandComplete(tag: $1)) } }
+
+  package nonisolated func emptyQuery() {
+    onOwnLoop(with: ()) { connection, _ in connection.send(.emptyQueryResponse) }
   }
 
-  package func emptyQuery() async throws(SQLError) {
-    send(.emptyQueryResponse)
-    try await drain()
-  }
+  package nonisolated var isFull: Bool { onOwnLoop(with: ()) { connection, _ in connection.mustDrain } }
+
+  private var mustDrain: Bool { isOver || out.readableBytes >= services.settings.flushBytes }
 
   package func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError) {
     send(.notice(notice, severity))

@@ -11,8 +11,9 @@ import Values
 /// One client's connection: the shell around `ConnectionMachine`.
 ///
 /// Lives on one loop together with its socket and its session, so that nothing here waits for another thread. Messages are
-/// taken from the decoder one after the other; each steps the machine, whose effects are carried out. What needs no waiting
-/// is answered as it arrives, within the socket's event (`serveAtOnce`). For everything else there is a task (`run`).
+/// taken from the decoder one after the other; each steps the machine, whose effects are carried out within the socket's
+/// event. Where the session has to wait, it resumes the connection. The connection's own task (`run`) logs the client in, waits for a
+/// client that does not read, and ends the session.
 package actor ClientConnection: LoopActor {
   package nonisolated let unownedExecutor: UnownedSerialExecutor
   package nonisolated let loop: any Loop
@@ -33,14 +34,20 @@ package actor ClientConnection: LoopActor {
   /// effect of this list is being carried out, and brings a list of its own.
   var effects: [ConnectionMachine.Effect] = []
   var nextEffect = 0
-  /// Whether that one was tried at once, and has to wait.
-  var mustWait = false
-  var turn = StatementTurn()
+  /// Set from the effect that asks for it until the task takes it.
+  var login: StartupRequest?
+  /// Set with `session`.
+  var requester: Requester?
+  /// The request that the session has yet to end.
+  var asked: Asked?
+  /// Set while the connection's task has nothing to do. The socket's events serve the client then.
+  private var idleTask: UnsafeContinuation<Void, Never>?
+
+  enum Asked { case sync, other }
 
   // Input
+  /// The login or a COPY, while it waits for the client's next message.
   private var inputWaiter: UnsafeContinuation<Void, Never>?
-  /// Whether the task waits for the next message between two others, not for one that belongs to a COPY.
-  private var isBetweenMessages = false
   private var isReading = true
   private var busyPoll = BusyPoll()
   private var chargedBytes = 0
@@ -50,6 +57,8 @@ package actor ClientConnection: LoopActor {
   var out = ByteBuffer()
   var rowWriter = DataRowWriter()
   private var isFlushDue = false
+  /// Whether the socket has got bytes since it was last found writable.
+  private var hasFlushed = false
   private var isFlushScheduled = false
   private var writableWaiter: CheckedContinuation<Void, Never>?
   /// Came by channels while a transaction was open, or the client did not read.
@@ -92,53 +101,34 @@ package actor ClientConnection: LoopActor {
     await serveStartup()
     deadline.cancel()
     while mayGoOn() {
-      if serveAtOnce() {
-        isBetweenMessages = true
-        await waitForInput()
-        isBetweenMessages = false
-      } else if let message = turn.queued {
-        await awaitAdmission(of: message)
-      } else {
-        await carryOut()
+      if isFlushDue { flush() }
+      guard socket.isWritable else {
+        try? await waitUntilWritable()
+        continue
+      }
+      await withUnsafeContinuation { continuation in
+        idleTask = continuation
+        serveMessages()
+        sendAnswers()
       }
     }
     await leave()
   }
 
-  /// Deals with what has arrived, as far as nothing has to wait.
-  /// - Returns: false where something has to: it stands in `effects`, or in `turn`.
-  private func serveAtOnce() -> Bool {
-    while effects.isEmpty || carryOutAtOnce() {
-      guard !isOver, !mustEnd, let message = turn.queued.take() ?? takeMessage() else { return true }
+  /// Deals with what has arrived, until the session has to wait or the client has to read.
+  func serveMessages() {
+    while asked == nil, effects.isEmpty || carryOutEffects() {
+      guard !needsTask, let message = takeMessage() else { return }
       idleTimer.take()?.cancel()
-      if turn.subject(of: message, in: machine.phase) != nil {
-        turn.isAdmitted = session?.admitAtOnce() ?? true
-        guard turn.isAdmitted else {
-          turn.queued = message
-          return false
-        }
-      }
-      if case .request(.bind(let bind)) = message, answerRound(of: bind) {
-        if decoder.bufferedBytes == 0 { return true }
-      } else {
-        machine.received(message, effects: &effects)
-        turn.passed(message)
-      }
+      machine.received(message, effects: &effects)
     }
-    return false
   }
 
-  private func awaitAdmission(of message: FrontendMessage) async {
-    guard let session, let subject = turn.subject(of: message, in: machine.phase) else { return }
-    do throws(SQLError) {
-      try await session.admit(subject)
-      turn.isAdmitted = true
-    } catch {
-      turn.queued = nil
-      // As after any Parse that fails, a later Bind must not run the statement before.
-      if case .request(.parse("", _, _)) = message { await session.close(statement: "") }
-      machine.refused(message, with: error, effects: &effects)
-    }
+  private var needsTask: Bool { isOver || mustEnd || hasFlushed && !socket.isWritable }
+
+  /// Has the connection's task go on where it has work, unless a request is under way.
+  private func wakeTask() {
+    if asked == nil, needsTask { idleTask.take()?.resume() }
   }
 
   /// Ends the connection if the next message takes longer.
@@ -153,6 +143,7 @@ package actor ClientConnection: LoopActor {
     if let key { services.cancelKeys.release(key) }
     let session = session
     self.session = nil
+    requester = nil
     await session?.terminate(machine.ending)
     _ = services.chargeInput(-chargedBytes)
     inputMemory.hold(0)
@@ -176,7 +167,7 @@ extension ClientConnection {
     received(bytes)
     var now = NIODeadline.now()
     let end = now + BusyPoll.turn
-    while inputWaiter != nil, isBetweenMessages, isReading, out.readableBytes == 0,
+    while idleTask != nil, asked == nil, isReading, out.readableBytes == 0,
       let more = busyPoll.next(by: { [socket] in socket.poll(until: now + BusyPoll.patience, takes: now < end) })
     {
       // The loop looks at its other work, and then finds these bytes without sleeping.
@@ -186,7 +177,7 @@ extension ClientConnection {
     }
   }
 
-  /// Answers what needs no waiting, and wakes the task for the rest. `sendAnswers` has to follow.
+  /// `sendAnswers` has to follow.
   func serve(_ bytes: ByteBuffer) {
     guard !isOver else { return }
     counters.bytesReceived &+= bytes.readableBytes
@@ -196,12 +187,9 @@ extension ClientConnection {
     if isMuch || chargedBytes > 0, !chargeInput() {
       return end(SQLError(.outOfMemory, "too much memory is taken by incomplete messages"), urgently: true)
     }
-    if inputWaiter == nil {
-      if isMuch { setReading(false) }
-      return
-    }
-    if isBetweenMessages, serveAtOnce(), !mustEnd, !isOver { return }
-    inputWaiter.take()?.resume()
+    if let waiter = inputWaiter.take() { return waiter.resume() }
+    if idleTask != nil, asked == nil { return serveMessages() }
+    if isMuch { setReading(false) }
   }
 
   /// Nil where the bytes complete no data, or end the connection.
@@ -226,10 +214,12 @@ extension ClientConnection {
 
   func sendAnswers() {
     // A task that is awake sends them itself.
-    guard inputWaiter != nil else { return }
+    guard idleTask != nil else { return }
     if isFlushDue { flush() }
+    if hasFlushed, socket.isWritable { hasFlushed = false }
+    guard asked == nil else { return }
     publish()
-    if !socket.isWritable { inputWaiter.take()?.resume() }
+    if needsTask { wakeTask() } else { setReading(true) }
   }
 
   package func writabilityChanged() {
@@ -270,6 +260,7 @@ extension ClientConnection {
     session?.abandon()
     inputWaiter.take()?.resume()
     writableWaiter.take()?.resume()
+    wakeTask()
   }
 
   /// The server stops: the client hears why as soon as nothing of it runs.
@@ -294,6 +285,7 @@ extension ClientConnection {
     isEnding = true
     if urgently { isEndingUrgent = true }
     inputWaiter.take()?.resume()
+    wakeTask()
   }
 
   private func authenticationTimedOut() {
@@ -419,6 +411,7 @@ extension ClientConnection {
   func flush() {
     isFlushDue = false
     guard !isOver, out.readableBytes > 0 else { return }
+    hasFlushed = true
     counters.flushes += 1
     counters.bytesSent &+= out.readableBytes
     if let tls {
@@ -447,7 +440,7 @@ extension ClientConnection {
   }
 
   /// Sends what there is once it is worth it, and waits while the client does not read.
-  func drain() async throws(SQLError) {
+  package func drain() async throws(SQLError) {
     if isOver { throw Self.clientGone }
     guard out.readableBytes >= services.settings.flushBytes else { return }
     flush()

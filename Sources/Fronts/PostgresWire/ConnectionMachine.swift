@@ -29,8 +29,6 @@ package struct ConnectionMachine: Sendable {
     case copyBoth
     case closed
 
-    /// Whether the client's next message may begin a statement.
-    var isBetweenStatements: Bool { self == .ready || self == .extended }
   }
 
   package enum Cycle: Hashable, Sendable {
@@ -59,18 +57,6 @@ package struct ConnectionMachine: Sendable {
     case copyEnd
     indirect case copyFail(SQLError)
     case close
-  }
-
-  /// What the session answered.
-  package enum Completion: Sendable {
-    case query
-    case parse
-    case bind
-    case close
-    case describeStatement(StatementDescription)
-    case describePortal([ResultColumn]?)
-    case execute(ExecuteOutcome)
-    case sync
   }
 
   package private(set) var phase: Phase = .startup(refused: [])
@@ -271,16 +257,9 @@ extension ConnectionMachine {
 // MARK: - The session's answers
 
 extension ConnectionMachine {
-  /// The shell has answered a simple query, or a Bind and some messages behind it, by itself.
-  /// - Parameter isReady: whether it has sent ReadyForQuery.
-  mutating func answered(isReady: Bool) {
-    precondition(phase.isBetweenStatements || phase == .simpleQuery && isReady, "an answer in the phase \(phase)")
-    phase = isReady ? .ready : .extended
-  }
-
-  package mutating func finished(_ completion: Completion, effects: inout [Effect]) {
+  package mutating func finished(_ reply: SessionReply, effects: inout [Effect]) {
     guard phase != .closed else { return }
-    switch completion {
+    switch reply {
     case .query:
       phase = .ready
       effects.append(.ready)
@@ -315,13 +294,6 @@ extension ConnectionMachine {
     case .startup, .authenticating, .starting: ended(error, effects: &effects)
     case .closed: break
     }
-  }
-
-  /// A query or an extended request fails before the session is asked to run it.
-  package mutating func refused(_ message: FrontendMessage, with error: SQLError, effects: inout [Effect]) {
-    if phase == .closed { return }
-    if case .query = message { phase = .simpleQuery } else { phase = .extended }
-    failed(error, effects: &effects)
   }
 
   /// Sync failed: the implicit transaction did not commit.

@@ -1,5 +1,6 @@
 import Encodings
 import NIOCore
+import SQL
 import Values
 
 /// Cuts a client's bytes into messages.
@@ -34,41 +35,6 @@ package struct FrontendDecoder: Sendable {
   package var isSyncNext: Bool {
     copyBytesLeft == 0 && buffer.getInteger(at: buffer.readerIndex, as: UInt8.self) == MessageKind.sync.rawValue
       && buffer.getInteger(at: buffer.readerIndex + 1, as: UInt32.self) == 4
-  }
-
-  /// What drivers send behind a Bind of the unnamed portal: perhaps Describe, then Execute for all rows, and mostly Sync.
-  struct RestOfRound {
-    var describes: Bool
-    var syncs = true
-
-    var messageCount: Int { (describes ? 2 : 1) + (syncs ? 1 : 0) }
-
-    fileprivate var bytes: StaticString {
-      switch (describes, syncs) {
-      case (true, true): "D\0\0\0\u{6}P\0E\0\0\0\u{9}\0\0\0\0\0S\0\0\0\u{4}"
-      case (true, false): "D\0\0\0\u{6}P\0E\0\0\0\u{9}\0\0\0\0\0"
-      case (false, true): "E\0\0\0\u{9}\0\0\0\0\0S\0\0\0\u{4}"
-      case (false, false): "E\0\0\0\u{9}\0\0\0\0\0"
-      }
-    }
-  }
-
-  /// Nil unless these messages come next, and have arrived up to Execute.
-  var restOfRound: RestOfRound? {
-    buffer.withUnsafeReadableBytes { next in
-      var rest = RestOfRound(describes: next.first == MessageKind.describe.rawValue)
-      if rest.bytes.withUTF8Buffer({ next.starts(with: $0) }) { return rest }
-      rest.syncs = false
-      return rest.bytes.withUTF8Buffer { next.starts(with: $0) } ? rest : nil
-    }
-  }
-
-  /// Skips the first message of a rest that `describes`.
-  mutating func skipDescribe() { buffer.moveReaderIndex(forwardBy: 7) }
-
-  mutating func skip(_ rest: RestOfRound) {
-    buffer.moveReaderIndex(forwardBy: rest.bytes.utf8CodeUnitCount)
-    releaseIfEmpty()
   }
 
   package mutating func append(_ bytes: ByteBuffer) {
@@ -241,9 +207,9 @@ extension ExtendedRequest.Target {
 
 extension BindRequest {
   fileprivate init(reading reader: inout MessageReader) throws(SQLError) {
-    portal = try reader.string()
-    statement = try reader.string()
-    parameterFormats = try reader.formats()
+    let portal = try reader.string()
+    let statement = try reader.string()
+    let parameterFormats = try reader.formats()
     let count = try reader.count()
     // Each value has a length of four bytes at least, so a count that the body cannot hold reserves nothing.
     guard count * 4 <= reader.bytesLeft else { throw MessageReader.tooShort }
@@ -252,14 +218,16 @@ extension BindRequest {
         .protocolViolation,
         "bind message has \(parameterFormats.count) parameter formats but \(count) parameters")
     }
-    parameters = []
+    var parameters: [ArraySlice<UInt8>?] = []
     if count > 0 {
       var values = ParameterReader(reader.rest)
       parameters.reserveCapacity(count)
       for _ in 0..<count { parameters.append(try values.next()) }
       try reader.skip(values.offset)
     }
-    resultFormats = try reader.formats()
+    self.init(
+      portal: portal, statement: statement, parameterFormats: parameterFormats, parameters: parameters,
+      resultFormats: try reader.formats())
   }
 }
 

@@ -1,3 +1,4 @@
+import SQL
 import SessionState
 import Values
 
@@ -17,31 +18,6 @@ package enum FrontendMessage: Hashable, Sendable {
   case password([UInt8])
   /// A whole message whose body cannot be read. The stream is still in sync behind it.
   indirect case unreadable(MessageKind, SQLError)
-}
-
-/// The requests of the extended query protocol that end with an answer of their own.
-package enum ExtendedRequest: Hashable, Sendable {
-  case parse(name: String, sql: String, parameterTypes: [UInt32])
-  case bind(BindRequest)
-  case describe(Target)
-  /// At most `maxRows` rows; 0 means all.
-  case execute(portal: String, maxRows: Int)
-  case close(Target)
-
-  package enum Target: Hashable, Sendable {
-    case statement(String)
-    case portal(String)
-  }
-}
-
-package struct BindRequest: Hashable, Sendable {
-  package var portal: String
-  package var statement: String
-  /// Codes of `DataFormat`: none, one for all, or one each.
-  package var parameterFormats: [DataFormat]
-  /// Slices of the message's one array; nil is NULL.
-  package var parameters: [ArraySlice<UInt8>?]
-  package var resultFormats: [DataFormat]
 }
 
 /// The first byte of a message from a client.

@@ -9,10 +9,8 @@ import Values
 
 /// Whole queries that run at the node which leads their tablets (see "Queries at the leader" on the module's page).
 extension Gateway {
-  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { runAtOnce(request(for: read), for: nil) }
-
-  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
-    try await run(request(for: read), for: nil, deadline: deadline)
+  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+    run(request(for: read), for: nil, deadline: deadline)
   }
 
   fileprivate func request(for read: LeaderRead) -> LeaderRequest {
@@ -23,16 +21,22 @@ extension Gateway {
     return request
   }
 
-  func runAtOnce(_ request: LeaderRequest, for transaction: GatewayTransaction?) -> LeaderOutcome {
-    guard !mayLosePartition(request.read),
-      !router.runtime.faults.perturb("lose an answer of a tablet")
-    else { return .waits }
-    let answer = router.tablets.runAtOnce(request)
-    if case .done = answer { RoundTripMeter.current?.countAnswered() }
-    return outcome(of: answer, request.read, for: transaction)
+  fileprivate func run(_ request: LeaderRequest, for transaction: GatewayTransaction?, deadline: Deadline?)
+    -> LeaderOutcome
+  {
+    if !mayLosePartition(request.read), !router.runtime.faults.perturb("lose an answer of a tablet") {
+      switch router.tablets.runAtOnce(request) {
+      case .done(let answer):
+        RoundTripMeter.current?.countAnswered()
+        return outcome(of: answer, request.read, for: transaction)
+      case .failed(let error): return .failed(error)
+      case .schemaMismatch, .moved, .unknownTablet, .notLeader, .notReady, .noRoom, .outcomeUnknown: break
+      }
+    }
+    return .waits { () throws(SQLError) in try await self.ask(request, for: transaction, deadline: deadline) }
   }
 
-  func run(
+  private func ask(
     _ request: LeaderRequest, for transaction: GatewayTransaction?, deadline: Deadline?
   ) async throws(SQLError) -> LeaderOutcome {
     let (read, catalog) = (request.read, catalog)
@@ -51,7 +55,9 @@ extension Gateway {
         return await send(request, plan, to: node, timeout: timeout)
       }
     }
-    if case .done(let done) = answer, let time = done.time {
+    if case .failed(let error) = answer { return .failed(error) }
+    guard case .done(let done) = answer else { return .declined }
+    if let time = done.time {
       for use in read.plan.relations {
         guard let known = use.partitionsKnownFrom, let relation = catalog.tables[use.table] else { continue }
         let id = transaction?.id
@@ -60,7 +66,7 @@ extension Gateway {
         else { return .declined }
       }
     }
-    return outcome(of: answer, read, for: transaction)
+    return outcome(of: done, read, for: transaction)
   }
 
   private func mayLosePartition(_ read: LeaderRead) -> Bool {
@@ -71,20 +77,13 @@ extension Gateway {
       }
   }
 
-  private func outcome(
-    of answer: TabletAnswer<LeaderAnswer>, _ read: LeaderRead, for transaction: GatewayTransaction?
-  ) -> LeaderOutcome {
-    switch answer {
-    case .done(let answer):
-      guard transaction?.note(answer) ?? true else { return .declined }
-      read.meter?.countRoundTrip()
-      read.meter?.countAnswer(of: answer.node, rowsRead: answer.rowsRead, rowsReturned: 0)
-      return .rows(answer.rows)
-    case .failed(let error): return .failed(error)
-    case .schemaMismatch, .moved: return .declined
-    case .unknownTablet: return catalog.tablets[read.tablet] == nil ? .declined : .waits
-    case .notLeader, .notReady, .noRoom, .outcomeUnknown: return .waits
-    }
+  private func outcome(of answer: LeaderAnswer, _ read: LeaderRead, for transaction: GatewayTransaction?)
+    -> LeaderOutcome
+  {
+    guard transaction?.note(answer) ?? true else { return .declined }
+    read.meter?.countRoundTrip()
+    read.meter?.countAnswer(of: answer.node, rowsRead: answer.rowsRead, rowsReturned: 0)
+    return .rows(answer.rows)
   }
 
   /// Sends the plan's id, and its bytes where the node does not have them.
@@ -146,13 +145,9 @@ extension Gateway {
 }
 
 extension GatewayTransaction {
-  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome {
-    request(for: read).map { gateway.runAtOnce($0, for: self) } ?? .declined
-  }
-
-  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
+  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
     guard let request = request(for: read) else { return .declined }
-    return try await gateway.run(request, for: self, deadline: deadline)
+    return gateway.run(request, for: self, deadline: deadline)
   }
 
   /// Nil where the transaction has to read relation by relation, which also reports what is wrong.

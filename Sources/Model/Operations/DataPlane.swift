@@ -28,11 +28,8 @@ package protocol DataPlane: Sendable {
   /// or if there is anything to say but rows: then `read` does it, or says it. Groups are whole.
   func readAtOnce(_ read: TableRead) -> [Row]?
 
-  /// Runs a query at its tablet's leader, if that is on the caller's loop and need not wait.
-  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome
-
-  /// Runs a query at its tablet's leader, in one round trip. The outcome is never `waits`.
-  func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome
+  /// Runs a query at its tablet's leader.
+  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome
 
   /// Lets this node run the plans that other nodes send.
   func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder)
@@ -78,6 +75,7 @@ package protocol DataPlane: Sendable {
   func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]?
 
   /// As `Transaction.run`, for a change that is a `READ COMMITTED` transaction of its own.
+  /// - Returns: nil where the leader declines.
   func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
 
   /// The position of a sequence, or a later one: other nodes may have values that they have not used.
@@ -124,8 +122,7 @@ extension DataPlane {
   package func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) {}
 
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
-  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
-  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
+  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { .declined }
   package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) {}
   package func acceptStatements(runBy runner: @escaping HomeRunner) {}
   package func leads(_ tablet: TabletID) -> Bool { true }

@@ -69,8 +69,8 @@ extension LeaderRead {
 /// How a `LeaderRead` ended. A leader reports no errors of a query: the gateway meets them itself.
 package enum LeaderOutcome: Sendable {
   case rows([Row])
-  /// The leader is elsewhere, or has to wait.
-  case waits
+  /// The leader is elsewhere, or has to wait. The call takes one round trip, and yields one of the other cases.
+  case waits(@Sendable () async throws(SQLError) -> LeaderOutcome)
   /// The run has used its budget, needs rows that another node leads, or has met an error.
   case failed(SQLError)
   /// This attempt was not possible. The next execution may succeed.

@@ -118,11 +118,8 @@ package protocol Transaction: AnyObject, Sendable {
   /// not, or if there is anything to say but rows: then `read` does it, or says it.
   func readAtOnce(_ read: TableRead) -> [Row]?
 
-  /// As `DataPlane.runAtOnce`, for a query that is the whole statement. It sees the transaction's writes.
-  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome
-
-  /// As `DataPlane.run`.
-  func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome
+  /// As `DataPlane.run`, for a query that is the whole statement. It sees the transaction's writes.
+  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome
 
   /// Has a tablet's leader run a part of a query at the statement's snapshot.
   /// - Returns: nil where the caller has to run it.
@@ -133,11 +130,7 @@ package protocol Transaction: AnyObject, Sendable {
   func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome
 
   /// Carries a statement out in one call of its tablet's leader.
-  /// - Returns: nil, with nothing done, where it takes several steps.
-  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
-
-  /// The same on the caller's loop; nil also where it would wait or fail.
-  func attempt(_ write: LeaderWrite) -> MutationResult?
+  func run(_ write: LeaderWrite, deadline: Deadline?) -> LeaderWrite.Outcome
 
   /// A mutation of one relation's rows, in any number of tablets. Neither indexes nor foreign keys follow it.
   /// - Parameter early: the changes that it gets are not in the result.
@@ -221,16 +214,14 @@ extension Transaction {
   }
   package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement() }
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
-  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
-  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
-  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
+  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { .declined }
+  package func run(_ write: LeaderWrite, deadline: Deadline?) -> LeaderWrite.Outcome { .declined }
   package func run(
     _ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?
   )
     async -> PartAnswer?
   { nil }
   package func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome { .missed }
-  package func attempt(_ write: LeaderWrite) -> MutationResult? { nil }
 
   package func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     try await mutateAlone(mutation, early: nil, deadline: deadline)

@@ -84,7 +84,10 @@ struct VisitorSessions: Sendable {
 private final class RowCollector: ResultSink {
   let collected = Mutex<[Row]>([])
 
-  func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) { collected.withLock { $0 += rows } }
+  func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) -> Int {
+    collected.withLock { $0 += rows }
+    return rows.count
+  }
   func columns(_ columns: [ResultColumn]) {}
   func complete(tag: String) {}
   func emptyQuery() {}

@@ -59,39 +59,32 @@ package final class LeaderQuery: Sendable {
     return isLed && selection.isWithin([part.range]) ? part.tablet : nil
   }
 
-  /// - Returns: nil where the leader is elsewhere or has to wait, and where the gateway has to run the query.
-  package func runAtOnce(_ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?) -> [Row]? {
+  /// - Returns: nil where the gateway has to run this execution.
+  package func run(for executor: Executor) -> LeaderOutcome? {
+    guard let attempt = attempt(executor.evaluation, in: executor.catalog),
+      executor.seesAllWrites(to: program.relations)
+    else { return nil }
+    return run(attempt, for: executor)
+  }
+
+  /// The caller passes the last outcome to `rows(of:)`.
+  package func run(_ attempt: Attempt, for executor: Executor, meter: ReadMeter? = nil) -> LeaderOutcome {
     guard let tablet = attempt.tablet else {
-      do throws(SQLError) {
-        return rows(of: .rows(try program.run(over: NoRows(), attempt.context)))
-      } catch {
-        return rows(of: .failed(error))
+      do throws(SQLError) { return .rows(try program.run(over: NoRows(), attempt.context)) } catch {
+        return .failed(error)
       }
     }
-    let read = read(attempt, in: tablet)
-    guard let transaction else { return rows(of: plane.runAtOnce(read)) }
-    return program.isTooNew(for: transaction) ? nil : rows(of: transaction.runAtOnce(read))
+    var read = LeaderRead(program, attempt.context, in: tablet)
+    read.readsOtherTablets = place.readsSeveralTablets
+    read.meter = meter
+    guard let transaction = executor.transaction else {
+      return executor.dataPlane.run(read, deadline: executor.deadline)
+    }
+    return program.isTooNew(for: transaction) ? .declined : transaction.run(read, deadline: executor.deadline)
   }
 
   /// - Returns: nil where the gateway has to run the query.
-  package func run(
-    _ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?, deadline: Deadline?,
-    meter: ReadMeter? = nil
-  ) async throws(SQLError) -> [Row]? {
-    guard let tablet = attempt.tablet else { return runAtOnce(attempt, by: plane, in: transaction) }
-    var read = read(attempt, in: tablet)
-    read.meter = meter
-    guard let transaction else { return rows(of: try await plane.run(read, deadline: deadline)) }
-    return program.isTooNew(for: transaction) ? nil : rows(of: try await transaction.run(read, deadline: deadline))
-  }
-
-  private func read(_ attempt: Attempt, in tablet: TabletID) -> LeaderRead {
-    var read = LeaderRead(program, attempt.context, in: tablet)
-    read.readsOtherTablets = place.readsSeveralTablets
-    return read
-  }
-
-  private func rows(of outcome: LeaderOutcome) -> [Row]? {
+  package func rows(of outcome: LeaderOutcome) -> [Row]? {
     switch outcome {
     case .rows(let rows):
       backoff.withLock { $0.failureCount = 0 }
@@ -103,7 +96,8 @@ package final class LeaderQuery: Sendable {
         backoff.failureCount += 1
         backoff.skipsLeft = (1 << min(backoff.failureCount, 9)) - 1
       }
-    case .waits, .declined: break
+    case .declined: break
+    case .waits: preconditionFailure("a query has not waited for its leader")
     }
     return nil
   }

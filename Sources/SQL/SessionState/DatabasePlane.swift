@@ -135,10 +135,8 @@ package final class DatabasePlane: DataPlane {
 
   package func readAtOnce(_ read: TableRead) -> [Row]? { outer.readAtOnce(read) }
 
-  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { outer.runAtOnce(read) }
-
-  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
-    try await outer.run(read, deadline: deadline)
+  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+    outer.run(read, deadline: deadline)
   }
 
   package func begin(_ options: TransactionOptions) -> any Transaction { view(of: outer.begin(options)) }
@@ -334,8 +332,6 @@ private final class DatabaseTransaction: Transaction {
 
   func readAtOnce(_ read: TableRead) -> [Row]? { cluster.readAtOnce(read) }
 
-  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { cluster.runAtOnce(read) }
-
   func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome { try await cluster.run(statement) }
 
   func run(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?) async
@@ -344,15 +340,9 @@ private final class DatabaseTransaction: Transaction {
     await cluster.run(part, reading: relations, atLeaderOf: tablet, deadline: deadline)
   }
 
-  func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
-    try await cluster.run(read, deadline: deadline)
-  }
+  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { cluster.run(read, deadline: deadline) }
 
-  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
-    try await cluster.run(write, deadline: deadline)
-  }
-
-  func attempt(_ write: LeaderWrite) -> MutationResult? { cluster.attempt(write) }
+  func run(_ write: LeaderWrite, deadline: Deadline?) -> LeaderWrite.Outcome { cluster.run(write, deadline: deadline) }
 
   func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     try await cluster.load(mutation, deadline: deadline)

@@ -26,7 +26,9 @@ actor FakeSession: Session {
   nonisolated let unownedExecutor: UnownedSerialExecutor
   private nonisolated let cancellation = Mutex<CheckedContinuation<Void, Never>?>(nil)
   private let journal: Journal
-  private nonisolated let answersAtOnce: Bool
+  nonisolated let loop: any Loop
+  /// Whether it ends no request within the call of `begin`.
+  private nonisolated let alwaysWaits: Bool
 
   private struct Portal {
     var sql: String
@@ -41,10 +43,13 @@ actor FakeSession: Session {
   private var changedSettings: [(name: String, value: String)] = []
   private var client: SessionClient?
   private var syncFollows = false
+  private var isBeginning = false
+  private var earlyReply: SessionReply?
 
-  init(loop: any Loop, journal: Journal, answersAtOnce: Bool) {
+  init(loop: any Loop, journal: Journal, alwaysWaits: Bool) {
     unownedExecutor = loop.asUnownedSerialExecutor()
-    self.answersAtOnce = answersAtOnce
+    self.loop = loop
+    self.alwaysWaits = alwaysWaits
     self.journal = journal
   }
 
@@ -61,7 +66,9 @@ actor FakeSession: Session {
 
   func attach(_ client: SessionClient) { self.client = client }
 
-  func ready() -> SessionReadiness {
+  nonisolated func readiness() -> SessionReadiness { assumeIsolated { $0.becomeIdle() } }
+
+  private func becomeIdle() -> SessionReadiness {
     defer { changedSettings = [] }
     let limit = idleNanoseconds.map { IdleLimit(nanoseconds: $0, error: SQLError("25P03", "too long")) }
     return SessionReadiness(
@@ -72,22 +79,23 @@ actor FakeSession: Session {
 
   // MARK: Simple query
 
-  func simpleQuery(_ sql: String, sink: any ResultSink) async throws(SQLError) {
+  private func runQuery(_ sql: String, sink: any ResultSink) async throws(SQLError) {
     let statements = sql.split(separator: ";").map { String($0).trimmed }
-    if statements.allSatisfy({ $0.isEmpty }) { return try await sink.emptyQuery() }
+    if statements.allSatisfy({ $0.isEmpty }) { return sink.emptyQuery() }
     for statement in statements where !statement.isEmpty {
-      if let columns = columns(of: statement) { try await sink.columns(columns) }
+      if let columns = columns(of: statement) { sink.columns(columns) }
       var position = 0
       let portal = Portal(sql: statement, parameters: [], formats: [])
       if case .complete(let tag) = try await run(portal, from: &position, maxRows: 0, sink: sink) {
-        try await sink.complete(tag: tag)
+        sink.complete(tag: tag)
+        try await sink.drain()
       }
     }
   }
 
   // MARK: Extended query
 
-  func parse(name: String, sql: String, parameterTypes: [UInt32]) throws(SQLError) {
+  private func prepare(name: String, sql: String, parameterTypes: [UInt32]) throws(SQLError) {
     if sql.hasPrefix("syntax") { throw SQLError(.syntaxError, "syntax error at or near \"\(sql)\"", position: 1) }
     if !name.isEmpty, statements[name] != nil {
       throw SQLError(.duplicatePreparedStatement, "prepared statement \"\(name)\" already exists")
@@ -95,7 +103,7 @@ actor FakeSession: Session {
     statements[name] = (sql.trimmed, parameterTypes)
   }
 
-  func bind(
+  private func addPortal(
     portal: String, statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],
     resultFormats: [DataFormat]
   ) throws(SQLError) {
@@ -106,7 +114,7 @@ actor FakeSession: Session {
     portals[portal] = Portal(sql: found.sql, parameters: parameters, formats: resultFormats)
   }
 
-  func describe(statement: String) throws(SQLError) -> StatementDescription {
+  private func description(of statement: String) throws(SQLError) -> StatementDescription {
     guard let found = statements[statement] else {
       throw SQLError(.invalidStatementName, "prepared statement \"\(statement)\" does not exist")
         .with(.unknownStatement)
@@ -116,14 +124,14 @@ actor FakeSession: Session {
     return StatementDescription(parameterTypes: types, columns: columns(of: found.sql))
   }
 
-  func describe(portal: String) throws(SQLError) -> [ResultColumn]? {
+  private func columns(ofPortal portal: String) throws(SQLError) -> [ResultColumn]? {
     guard let found = portals[portal] else {
       throw SQLError(.invalidCursorName, "portal \"\(portal)\" does not exist")
     }
     return columns(of: found.sql, formats: found.formats)
   }
 
-  func execute(
+  private func runPortal(
     portal: String, maxRows: Int, syncFollows: Bool, sink: any ResultSink
   ) async throws(SQLError) -> ExecuteOutcome {
     guard let found = portals[portal] else {
@@ -136,36 +144,60 @@ actor FakeSession: Session {
     return outcome
   }
 
-  func close(statement: String) { statements[statement] = nil }
-  func close(portal: String) { portals[portal] = nil }
+  // MARK: Requests
 
-  func sync() throws(SQLError) {
-    if transactionStatus == .idle { portals = [:] }
+  nonisolated func begin(_ request: SessionRequest, for requester: Requester) -> SessionReply? {
+    assumeIsolated { $0.start(request, for: requester) }
   }
 
-  // MARK: At once
-
-  nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult? { nil }
-
-  /// Of the statements it answers only `rows`.
-  nonisolated func roundAtOnce(_ round: Round) -> RoundOutcome {
-    guard answersAtOnce else { return .unbound }
-    return assumeIsolated { fake in
-      let bound: Void? = try? fake.bind(
-        portal: "", statement: round.statement, parameters: round.parameters, parameterFormats: round.parameterFormats,
-        resultFormats: round.resultFormats)
-      guard bound != nil, let found = fake.portals[""] else { return .unbound }
-      guard found.sql.hasPrefix("rows "), let count = Int(found.sql.dropFirst(5)),
-        let columns = fake.columns(of: found.sql, formats: found.formats)
-      else { return .bound(columns: fake.columns(of: found.sql, formats: found.formats)) }
-      fake.portals[""]?.next = count
-      let result = ImmediateResult(
-        rows: (0..<count).map(Self.row), columns: columns, settings: .standard, tag: "SELECT \(count)")
-      if round.syncFollows {
-        try? fake.sync()
-        result.readiness = fake.ready()
+  private func start(_ request: SessionRequest, for requester: Requester) -> SessionReply? {
+    isBeginning = !alwaysWaits
+    defer { isBeginning = false }
+    // A task needs the preference to go on at the loop after a wait. It costs a hop, so brief requests go without.
+    Task.immediate(executorPreference: alwaysWaits || mayWait(request) ? loop : nil) { [self] in
+      let result: Result<SessionReply, SQLError>
+      do throws(SQLError) { result = .success(try await reply(to: request, requester.sink)) } catch {
+        result = .failure(error)
       }
-      return .answered(result)
+      guard isBeginning, case .success(let reply) = result else { return loop.execute { requester.resume(result) } }
+      earlyReply = reply
+    }
+    return earlyReply.take()
+  }
+
+  private func mayWait(_ request: SessionRequest) -> Bool {
+    var sql = ""
+    if case .query(let text) = request { sql = text }
+    if case .extended(.execute(let portal, _), _) = request { sql = portals[portal]?.sql ?? "" }
+    return sql.contains(/hang|copy|rows \d{3}/)
+  }
+
+  private func reply(to request: SessionRequest, _ sink: any ResultSink) async throws(SQLError) -> SessionReply {
+    switch request {
+    case .query(let sql):
+      try await runQuery(sql, sink: sink)
+      return .query
+    case .extended(.execute(let portal, let maxRows), let syncFollows):
+      return .execute(try await runPortal(portal: portal, maxRows: maxRows, syncFollows: syncFollows, sink: sink))
+    case .extended(.parse(let name, let sql, let types), _):
+      try prepare(name: name, sql: sql, parameterTypes: types)
+      return .parse
+    case .extended(.bind(let bind), _):
+      try addPortal(
+        portal: bind.portal, statement: bind.statement, parameters: bind.parameters,
+        parameterFormats: bind.parameterFormats, resultFormats: bind.resultFormats)
+      return .bind
+    case .extended(.describe(.statement(let name)), _): return .describeStatement(try description(of: name))
+    case .extended(.describe(.portal(let name)), _): return .describePortal(try columns(ofPortal: name))
+    case .extended(.close(.statement(let name)), _):
+      statements[name] = nil
+      return .close
+    case .extended(.close(.portal(let name)), _):
+      portals[name] = nil
+      return .close
+    case .sync:
+      if transactionStatus == .idle { portals = [:] }
+      return .sync
     }
   }
 
@@ -189,14 +221,14 @@ actor FakeSession: Session {
       let first = position
       while position < stop {
         let batch = position..<min(stop, position + 1000)
-        try await sink.rows(batch.map(Self.row), columns: columns, settings: .standard)
+        try await sink.send(batch.map(Self.row), columns: columns, settings: .standard)
         position = batch.upperBound
       }
       return maxRows > 0 && stop - first == maxRows ? .suspended : .complete(tag: "SELECT \(stop - first)")
     case ("echo", _):
       let columns = columns(of: portal.sql, formats: portal.formats) ?? []
       let row: Row = portal.parameters.map { $0.map { .bytes(Array($0)) } ?? .null }
-      try await sink.rows([row], columns: columns, settings: .standard)
+      try await sink.send([row], columns: columns, settings: .standard)
       return .complete(tag: "SELECT 1")
     case ("begin", _):
       transactionStatus = .inBlock
@@ -286,7 +318,7 @@ final class Journal: Sendable {
 
 struct FakeFactory: SessionFactory {
   let journal = Journal()
-  var answersAtOnce = false
+  var alwaysWaits = false
   var isReady = true
 
   func requireReady() async throws(SQLError) {
@@ -299,7 +331,7 @@ struct FakeFactory: SessionFactory {
     let given = settings.map { " \($0.name)=\($0.value)" }.joined()
     journal.note("session of \(user) on \(database)\(given)")
     if database == "missing" { throw SQLError(.invalidCatalogName, "database \"missing\" does not exist") }
-    return FakeSession(loop: loop, journal: journal, answersAtOnce: answersAtOnce)
+    return FakeSession(loop: loop, journal: journal, alwaysWaits: alwaysWaits)
   }
 }
 

@@ -16,10 +16,10 @@ func expectScript(
   sourceLocation: SourceLocation = #_sourceLocation
 ) {
   func play(
-    _ script: String, showFlushes: Bool, answersAtOnce: Bool = false, pieceBytes: () -> Int = { .max }
+    _ script: String, showFlushes: Bool, alwaysWaits: Bool = false, pieceBytes: () -> Int = { .max }
   ) -> String {
     PostgresWireTests.play(
-      script, isStarted: isStarted, showFlushes: showFlushes, answersAtOnce: answersAtOnce, pieceBytes: pieceBytes)
+      script, isStarted: isStarted, showFlushes: showFlushes, alwaysWaits: alwaysWaits, pieceBytes: pieceBytes)
   }
   let actual = play(script, showFlushes: true)
   if ProcessInfo.processInfo.environment["REWRITE_SCRIPTS"] != nil {
@@ -28,21 +28,21 @@ func expectScript(
   }
   #expect(actual == script, sourceLocation: sourceLocation)
   let plain = play(script, showFlushes: false)
-  #expect(play(script, showFlushes: false, answersAtOnce: true) == plain, "at once", sourceLocation: sourceLocation)
+  #expect(play(script, showFlushes: false, alwaysWaits: true) == plain, "with waits", sourceLocation: sourceLocation)
   if !isCut { return }
   #expect(play(script, showFlushes: false, pieceBytes: { 1 }) == plain, "byte by byte", sourceLocation: sourceLocation)
   for seed in 1...20 as ClosedRange<UInt64> {
     var generator = SeededGenerator(seed: seed)
     let cut = play(
-      script, showFlushes: false, answersAtOnce: seed > 10, pieceBytes: { Int.random(in: 1...40, using: &generator) })
+      script, showFlushes: false, alwaysWaits: seed > 10, pieceBytes: { Int.random(in: 1...40, using: &generator) })
     #expect(cut == plain, "pieces of seed \(seed)", sourceLocation: sourceLocation)
   }
 }
 
 private func play(
-  _ script: String, isStarted: Bool, showFlushes: Bool, answersAtOnce: Bool, pieceBytes: () -> Int
+  _ script: String, isStarted: Bool, showFlushes: Bool, alwaysWaits: Bool, pieceBytes: () -> Int
 ) -> String {
-  let wire = TestWire(answersAtOnce: answersAtOnce)
+  let wire = TestWire(alwaysWaits: alwaysWaits)
   if isStarted { wire.start() }
   var transcript: [String] = []
   var pending: [String] = []

@@ -107,12 +107,12 @@ struct TestWire {
   let socket: TestSocket
   let connection: ClientConnection
 
-  /// - Parameter answersAtOnce: whether the session does so where it can.
+  /// - Parameter alwaysWaits: whether the session does so where it can.
   init(
     settings: WireSettings = WireSettings(), memory: MemoryBudget = .unlimited, peer: ClientAddress? = nil,
-    answersAtOnce: Bool = false
+    alwaysWaits: Bool = false
   ) {
-    factory = FakeFactory(answersAtOnce: answersAtOnce)
+    factory = FakeFactory(alwaysWaits: alwaysWaits)
     services = WireServices(settings: settings, factory: factory, random: FixedRandom(), memory: memory)
     socket = peer.map { TestSocket(peer: $0) } ?? TestSocket()
     connection = Self.connect(socket, services: services, loop: loop)

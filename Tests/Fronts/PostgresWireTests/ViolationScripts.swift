@@ -97,7 +97,6 @@ import Testing
       > Execute "" 0
       > Sync
       < Error S=ERROR | V=ERROR | C=22021 | M=invalid byte sequence for encoding "UTF8": 0xff
-      < --
       < ReadyForQuery I
       """#)
   }
@@ -138,31 +137,26 @@ import Testing
       > Hex 420000000c00000000ffff0000
       > Sync
       < Error S=ERROR | V=ERROR | C=08P01 | M=insufficient data left in message
-      < --
       < ReadyForQuery I
 
       > Hex 4200000010000000000001fffffffe0000
       > Sync
       < Error S=ERROR | V=ERROR | C=08P01 | M=invalid length -2 of a parameter value
-      < --
       < ReadyForQuery I
 
       > Hex 42000000100000000000017fffffff0000
       > Sync
       < Error S=ERROR | V=ERROR | C=08P01 | M=insufficient data left in message
-      < --
       < ReadyForQuery I
 
       > Hex 420000001400000002000000000001000000000000
       > Sync
       < Error S=ERROR | V=ERROR | C=08P01 | M=bind message has 2 parameter formats but 1 parameters
-      < --
       < ReadyForQuery I
 
       > Hex 420000000e00000001000200000000
       > Sync
       < Error S=ERROR | V=ERROR | C=22023 | M=unsupported format code: 2
-      < --
       < ReadyForQuery I
       """#)
   }
@@ -174,7 +168,6 @@ import Testing
       > Hex 44000000065600
       > Sync
       < Error S=ERROR | V=ERROR | C=08P01 | M=invalid message subtype 86
-      < --
       < ReadyForQuery I
       """#)
   }

@@ -67,10 +67,10 @@ private final class ByteSink: ResultSink {
   private let kept = Mutex<[UInt8]>([])
   var bytes: [UInt8] { kept.withLock { $0 } }
 
-  func columns(_ columns: [ResultColumn]) async throws(SQLError) {}
-  func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) async throws(SQLError) {}
-  func complete(tag: String) async throws(SQLError) {}
-  func emptyQuery() async throws(SQLError) {}
+  func columns(_ columns: [ResultColumn]) {}
+  func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) -> Int { rows.count }
+  func complete(tag: String) {}
+  func emptyQuery() {}
   func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError) {}
   func parameterStatus(name: String, value: String) async throws(SQLError) {}
   func copyInBegin(format: DataFormat, columnCount: Int) async throws(SQLError) {}

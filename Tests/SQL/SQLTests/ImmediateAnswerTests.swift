@@ -41,10 +41,8 @@ import Values
       Query(sql: "SELECT id FROM t WHERE id = $1 FOR UPDATE", parameters: ["3"], isImmediate: false),
       Query(sql: "UPDATE t SET n = n WHERE id = $1", parameters: ["3"], isImmediate: false),
       Query(sql: "SELECT id FROM t WHERE id = $1", parameters: ["3"], before: "BEGIN"),
-      // It has to wait for its snapshot.
-      Query(
-        sql: "SELECT id FROM t WHERE id = $1", parameters: ["3"], isImmediate: false,
-        before: "BEGIN ISOLATION LEVEL REPEATABLE READ"),
+      // A transaction in memory has its snapshot from its start.
+      Query(sql: "SELECT id FROM t WHERE id = $1", parameters: ["3"], before: "BEGIN ISOLATION LEVEL REPEATABLE READ"),
       Query(
         sql: "SELECT id FROM t WHERE id = $1", parameters: ["3"], isImmediate: false,
         before: "SET apus.read_staleness = '10s'"),
@@ -57,26 +55,13 @@ import Values
       "CREATE TABLE pairs (a int, b text, v date, PRIMARY KEY (a, b))",
       "INSERT INTO pairs VALUES (1, 'x', '2026-12-21'), (1, 'y', NULL)", query.before,
     ] where !sql.isEmpty { _ = await test.transcript(sql) }
-    let session = test.session
-    try await session.parse(name: "q", sql: query.sql, parameterTypes: [])
+    try await test.session.parse(name: "q", sql: query.sql, parameterTypes: [])
 
     test.plane.state.withLock { $0.readsAtOnce = true }
-    let immediate = await immediateResult(of: query, test)
+    let here = try await answer(to: query, test)
     test.plane.state.withLock { $0.readsAtOnce = false }
-    #expect((immediate != nil) == query.isImmediate)
-    guard let immediate else { return }
-
-    let (expected, actual) = (TranscriptSink(), TranscriptSink())
-    try await session.bind(
-      portal: "", statement: "q", parameters: query.values, parameterFormats: [], resultFormats: [])
-    guard case .complete(let tag) = try await session.execute(portal: "", maxRows: 0, sink: expected) else {
-      Issue.record("the query did not end")
-      return
-    }
-    try await session.sync()
-    try await actual.rows(immediate.rows, columns: immediate.columns ?? [], settings: immediate.settings)
-    #expect(actual.text == expected.text)
-    #expect(immediate.tag == tag)
+    #expect(here.isImmediate == query.isImmediate)
+    #expect(here.text == (try await answer(to: query, test).text))
   }
 
   @Test(
@@ -103,51 +88,51 @@ import Values
     let test = try await TestSession()
     let begin = Query(sql: "BEGIN", before: "of a block")
     try await test.session.parse(name: "q", sql: begin.sql, parameterTypes: [])
-    #expect(await immediateResult(of: begin, test)?.tag == "BEGIN")
+    #expect(try await answer(to: begin, test) == Answer(isImmediate: true, text: "BEGIN"))
     #expect(await test.session.ready().status == .inBlock)
-    // Now it has something to say against it.
-    #expect(await immediateResult(of: begin, test) == nil)
+    // Now it has a warning to send.
+    #expect(try await !answer(to: begin, test).isImmediate)
     #expect(await test.session.ready().status == .inBlock)
   }
 
-  @Test("A query waits for its transaction's Sync, and keeps its portal meanwhile")
+  @Test("A query keeps its portal until its transaction's Sync")
   func withoutSync() async throws {
     let test = try await TestSession()
     let query = Query(sql: "SELECT $1::int", parameters: ["7"])
     try await test.session.parse(name: "q", sql: query.sql, parameterTypes: [])
-    guard case .bound = await outcome(of: query, syncFollows: false, test) else {
-      Issue.record("the round has not ended behind its Bind")
-      return
-    }
+    #expect(try await answer(to: query, syncs: false, test) == Answer(isImmediate: true, text: "7\nSELECT 1"))
+    await #expect(throws: Never.self) { _ = try await test.session.describe(portal: "") }
+    try await test.session.sync()
+    await #expect(throws: SQLError.self) { _ = try await test.session.describe(portal: "") }
+  }
+
+  private struct Answer: Equatable {
+    /// Whether Execute has ended within the call that began it.
+    var isImmediate: Bool
+    var text: String
+  }
+
+  private func answer(to query: Query, syncs: Bool = true, _ test: TestSession) async throws -> Answer {
+    let session = test.session
+    try await session.bind(
+      portal: "", statement: "q", parameters: query.values, parameterFormats: [], resultFormats: [])
     let sink = TranscriptSink()
-    _ = try await test.session.execute(portal: "", maxRows: 0, sink: sink)
-    #expect(sink.text.contains("7"))
-  }
-
-  private func outcome(of query: Query, syncFollows: Bool, _ test: TestSession) async -> RoundOutcome {
-    let round = Round(
-      statement: "q", parameters: query.values, parameterFormats: [], resultFormats: [], syncFollows: syncFollows)
-    return await withCheckedContinuation { continuation in
-      test.loop.execute { [session = test.session] in continuation.resume(returning: session.roundAtOnce(round)) }
-    }
-  }
-
-  /// Bind, Execute and Sync within one turn of the session's loop.
-  private func immediateResult(of query: Query, _ test: TestSession) async -> ImmediateResult? {
-    switch await outcome(of: query, syncFollows: true, test) {
-    case .unbound:
-      Issue.record("the Bind has to wait")
-      return nil
-    case .bound: return nil
-    case .answered(let result):
-      // Only a block keeps its portals.
-      if query.before.isEmpty {
-        await #expect(throws: SQLError.self) { _ = try await test.session.describe(portal: "") }
-      } else {
-        await #expect(throws: Never.self) { _ = try await test.session.describe(portal: "") }
+    let (isImmediate, result): (Bool, Result<SessionReply, SQLError>) = await withCheckedContinuation { continuation in
+      let requester = Requester(sink: sink, needsAdmission: false) { continuation.resume(returning: (false, $0)) }
+      test.loop.execute {
+        let request = SessionRequest.extended(.execute(portal: "", maxRows: 0), syncFollows: syncs)
+        if let reply = session.begin(request, for: requester) {
+          continuation.resume(returning: (true, .success(reply)))
+        }
       }
-      return result
     }
+    switch result {
+    case .success(.execute(.complete(let tag))): sink.add(tag)
+    case .success(let other): Issue.record("Execute has ended with \(other)")
+    case .failure(let error): sink.add(error, severity: "ERROR")
+    }
+    if syncs { try await session.sync() }
+    return Answer(isImmediate: isImmediate, text: sink.text)
   }
 }
 

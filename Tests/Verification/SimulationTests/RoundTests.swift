@@ -17,12 +17,13 @@ struct RoundTests {
       let session = try await core.openSession(timeout: "0")
       try await session.parse(name: "q", sql: "UPDATE n SET n = n + 1 WHERE id = 1 RETURNING n", parameterTypes: [])
       _ = try await session.run("BEGIN; UPDATE n SET n = 1 WHERE id = 1")
-      let round = Round(statement: "q", parameters: [], parameterFormats: [], resultFormats: [], syncFollows: false)
-      guard case .answered(let first) = session.roundAtOnce(round),
-        case .complete(let second) = try await session.execute(
-          portal: "", maxRows: 0, syncFollows: true, sink: RowSink())
-      else { return [String]() }
-      return [first.tag, second]
+      try await session.bind(portal: "", statement: "q", parameters: [], parameterFormats: [], resultFormats: [])
+      var tags: [String] = []
+      for syncFollows in [false, true] {
+        let outcome = try await session.execute(portal: "", maxRows: 0, syncFollows: syncFollows, sink: RowSink())
+        if case .complete(let tag) = outcome { tags.append(tag) }
+      }
+      return tags
     }
     #expect(tags == ["UPDATE 1", "UPDATE 0"])
   }

@@ -164,7 +164,8 @@ final class Lanes: @unchecked Sendable {
       let write = try write(batch, table, waits: name.purpose.waits)
       return try outcomes(in: try await services.plane.run(write, deadline: nil)?.returned, of: batch, table)
     }
-    let answer = try await services.plane.run(plan(for: table).read(batch, in: name.tablet), deadline: nil)
+    var answer = services.plane.run(plan(for: table).read(batch, in: name.tablet), deadline: nil)
+    if case .waits(let later) = answer { answer = try await later() }
     guard case .rows(let rows) = answer else { return try outcomes(in: nil, of: batch, table) }
     return try outcomes(in: rows, of: batch, table)
   }
@@ -176,7 +177,7 @@ final class Lanes: @unchecked Sendable {
     let transaction = services.plane.begin(caller.options)
     var turn: MessageOrder.Turn?
     do {
-      let result = try await transaction.run(try write(batch, table, waits: true), deadline: nil)
+      let result = try await transaction.run(try write(batch, table, waits: true), deadline: nil).awaitResult()
       let outcome = try outcomes(in: result?.returned, of: batch, table)[0]
       turn = outcome.turn
       if outcome.replies.allSatisfy(\.isBlocked), outcome.messages.isEmpty {

@@ -8,8 +8,12 @@ import Values
 
 /// A statement whose keys all lie in one tablet is one request to its leader.
 extension GatewayTransaction {
-  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
-    if let result = attempt(write) { return result }
+  package func run(_ write: LeaderWrite, deadline: Deadline?) -> LeaderWrite.Outcome {
+    if let result = call(write) { return .done(result) }
+    return .waits { () throws(SQLError) in try await self.request(write, deadline: deadline) }
+  }
+
+  private func request(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     let catalog = gateway.catalog
     guard let route = route(of: write, in: catalog), let tablet = catalog.tablets[route.tablet]
     else { return nil }
@@ -24,7 +28,7 @@ extension GatewayTransaction {
       route, in: tablet, of: self, searches: route.searches, at: readTime, deadline: deadline)
   }
 
-  package func attempt(_ write: LeaderWrite) -> MutationResult? {
+  private func call(_ write: LeaderWrite) -> MutationResult? {
     guard write.program == nil else { return nil }
     return switch write.step {
     case .change(let mutation): LeaderCall.write(mutation, keysFrom: write.keySource, in: self)

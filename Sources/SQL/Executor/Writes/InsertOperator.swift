@@ -162,7 +162,7 @@ final class InsertOperator: WriteOperator {
     guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet else { return false }
     let table = compiled.table
     let write = WritePlan.insert(rows, compiled.plan, executor.evaluation, hasStableChecks: table.hasStableChecks)
-    guard let result = try await executor.runAtLeader(write, on: table) else { return false }
+    guard let result = try await executor.result(atLeader: write, on: table) else { return false }
     try await output.append(result)
     return true
   }

@@ -4,19 +4,37 @@ import Values
 
 /// `BEGIN`, `COMMIT`, `SAVEPOINT` and their kin. The messages are those of PostgreSQL's `xact.c`.
 enum TransactionCommands {
+  /// `BEGIN`.
+  static func begin(
+    _ options: [OptionSyntax], asOf readTime: String?, in session: isolated SQLSession, sink: any ResultSink
+  )
+    throws(SQLError) -> Wait?
+  {
+    guard session.transaction?.phase == .block else {
+      try openBlock(options, asOf: readTime, session)
+      return nil
+    }
+    return Wait { () throws(SQLError) in
+      try await session.warn(.activeTransaction, "there is already a transaction in progress", sink)
+      try openBlock(options, asOf: readTime, session)
+      return nil
+    }
+  }
+
+  private static func openBlock(_ options: [OptionSyntax], asOf readTime: String?, _ session: isolated SQLSession)
+    throws(SQLError)
+  {
+    for option in options { try session.setCharacteristic(option.name, to: option.settingValue) }
+    if let readTime { try session.setReadTime(readTime) }
+    session.transaction?.openBlock()
+  }
+
   /// - Returns: the command tag.
-  static func run(
-    _ command: TransactionSyntax, asOf readTime: String?, in session: isolated SQLSession, sink: any ResultSink
-  ) async throws(SQLError) -> String {
+  static func run(_ command: TransactionSyntax, in session: isolated SQLSession, sink: any ResultSink)
+    async throws(SQLError) -> String
+  {
     switch command {
-    case .begin(let tag, let options):
-      if session.transaction?.phase == .block {
-        try await session.warn(.activeTransaction, "there is already a transaction in progress", sink)
-      }
-      for option in options { try session.setCharacteristic(option.name, to: option.settingValue) }
-      if let readTime { try session.setReadTime(readTime) }
-      session.transaction?.openBlock()
-      return tag
+    case .begin: preconditionFailure("BEGIN has a function of its own")
     case .commit(let chain):
       try await requireBlock(toChain: chain, "COMMIT", session, sink)
       if session.transaction?.phase == .failed {
@@ -24,7 +42,7 @@ enum TransactionCommands {
         return "ROLLBACK"
       }
       let characteristics = session.settings.currentCharacteristics
-      try await session.commitTransaction()
+      try await session.commitTransaction()?.finish()
       if chain { beginChained(characteristics, session) }
       return "COMMIT"
     case .rollback(let chain):

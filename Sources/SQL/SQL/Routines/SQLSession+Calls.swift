@@ -166,7 +166,10 @@ extension SQLSession {
       statementTime = began
       if chains { settings.setCharacteristics(characteristics) }
     }
-    if commits { return try await commitTransaction() }
+    if commits {
+      try await commitTransaction()?.finish()
+      return
+    }
     try await portals.hold()
     await rollBackTransaction()
   }

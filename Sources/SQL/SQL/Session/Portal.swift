@@ -46,8 +46,6 @@ final class Portal {
   var isStarted = false
   /// It ran to its end and cannot run again.
   var isDone = false
-  /// What an attempt has made of its statement before it had to wait. It may have taken values of a sequence.
-  var begunWrite: (plan: WritePlan, step: Result<WritePlan.Step, SQLError>)?
 
   enum Hold {
     case none
@@ -82,6 +80,10 @@ final class Portal {
     let shown = shown(taken ?? [])
     return taken == nil ? nil : shown
   }
+
+  /// The same without waiting, and with no rows at the end.
+  /// - Returns: nil unless all rows are in memory.
+  func takeListed(_ count: Int) -> [Row]? { scrolled == nil ? rows?.takeListed(count) : nil }
 }
 
 /// Rows that a portal has yet to send, in pieces as the client asks for them.
@@ -187,14 +189,21 @@ final class PortalRows {
     if let lostLocks { throw lostLocks }
     if waiting.isEmpty {
       guard let rows = try await next(count) else { return nil }
-      if rows.count <= count {
-        takenCount += rows.count
-        return rows
-      }
       waiting = rows[...]
     }
+    return takeWaiting(count)
+  }
+
+  fileprivate func takeListed(_ count: Int) -> [Row]? {
+    guard let listed = cursor as? ListedRows else { return nil }
+    if waiting.isEmpty, case .rows(let rows) = listed.next() { waiting = rows[...] }
+    return takeWaiting(count)
+  }
+
+  private func takeWaiting(_ count: Int) -> [Row] {
+    if waiting.isEmpty { return [] }
     let taken = Array(waiting.prefix(count))
-    waiting = waiting.dropFirst(taken.count)
+    waiting = taken.count == waiting.count ? [] : waiting.dropFirst(taken.count)
     takenCount += taken.count
     return taken
   }

@@ -30,8 +30,9 @@ package final class RowSink: ResultSink {
 
   package var rows: [Row] { kept.withLock { $0 } }
 
-  package func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) {
+  package func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) -> Int {
     if keepsRows { kept.withLock { $0 += rows } }
+    return rows.count
   }
   package func copyData() async throws(SQLError) -> [UInt8]? { try await input() }
 

@@ -15,15 +15,15 @@ extension SQLSession {
     try await dataPlane.requireCurrentCatalog(deadline: statementDeadline())
   }
 
-  /// The same for messages that plan and run nothing: a task that can be cancelled, and time out, waits.
-  func requireCurrentCatalogInTask(for statement: CachedStatement) async throws(SQLError) {
-    if dataPlane.catalogIsCurrent || statement.isEmpty { return }
-    current = .statement(statement)
-    defer { current = nil }
-    try await run { session throws(SQLError) in
-      guard case .statement(let statement) = session.current else { return }
-      try await session.requireCurrentCatalog(for: statement)
-    }
+  /// Whether `awaitPlan` has to come before `plan(of:)`.
+  func mustWait(toPlan statement: CachedStatement) -> Bool {
+    (!dataPlane.catalogIsCurrent || needsThread(toBind: statement)) && !statement.isEmpty
+  }
+
+  /// - Returns: as `planIfLong`.
+  func awaitPlan(of statement: CachedStatement) async throws(SQLError) -> StatementPlan? {
+    try await requireCurrentCatalog(for: statement)
+    return try await planIfLong(statement)
   }
 
   /// Whether the statement means something else with another catalog; one that cannot be planned may be right with it.

@@ -27,12 +27,7 @@ extension SQLSession {
     case .serverAddress: return address(server.map { String($0.host) })
     case .serverPort: return server.flatMap { Int32($0.port) }.map { .int4($0) } ?? .null
     case .start, .configurationLoad: return ActivityView.time(facts.nodeStart)
-    case .query:
-      switch current {
-      case .statement(let statement)?: return .text(statement.text)
-      case .portal(let portal)?: return .text(portal.clientText)
-      case nil: return .null
-      }
+    case .query: return runningPortal.map { .text($0.clientText) } ?? .null
     // The time at which the transaction began, by a clock that gives no time twice.
     case .transaction:
       defer { transaction?.noteShownID() }

@@ -5,18 +5,14 @@ import Values
 
 /// A long text is parsed and bound on the thread for queries.
 extension SQLSession {
-  static let shortTextBytesMax = ParsedScript.shortTextBytesMax
   /// How often a changed catalog may outdate a plan that the thread is making. Then the session binds on its loop, where that cannot happen.
   private static let bindingsMax = 4
 
-  /// Nil for a short text, which the session parses on its loop.
-  func scriptIfLong(_ sql: String) async throws(SQLError) -> ParsedScript? {
-    guard sql.utf8.count > Self.shortTextBytesMax else { return nil }
-    return try await run { session throws(SQLError) in
-      let script = try await session.queryLoop.compute { () throws(SQLError) in try SQLParser.parse(sql) }
-      try await Pace.breathe()
-      return script
-    }
+  func script(ofAnyLength sql: String) async throws(SQLError) -> ParsedScript {
+    guard sql.utf8.count > ParsedScript.shortTextBytesMax else { return try SQLParser.parse(sql) }
+    let script = try await queryLoop.compute { () throws(SQLError) in try SQLParser.parse(sql) }
+    try await Pace.breathe()
+    return script
   }
 
   func statements(of script: ParsedScript, long sql: String) -> [Portal] {
@@ -50,7 +46,7 @@ extension SQLSession {
     return nil
   }
 
-  private func needsThread(toBind statement: CachedStatement) -> Bool {
+  func needsThread(toBind statement: CachedStatement) -> Bool {
     // The names of a query of the past mean something only once its transaction has begun.
     statement.isLong && statement.lifted == nil && readTime == nil && statement.statement.readTime == nil
       && transaction?.phase != .failed && !isCurrent(statement)

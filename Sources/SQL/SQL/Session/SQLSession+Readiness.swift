@@ -1,4 +1,5 @@
 import Executor
+import Runtime
 import SessionState
 import Synchronization
 import Values
@@ -6,7 +7,11 @@ import Values
 // What a client hears between its statements.
 
 extension SQLSession {
-  package func ready() -> SessionReadiness {
+  package nonisolated func readiness() -> SessionReadiness {
+    onOwnLoop(with: ()) { session, _ in session.becomeIdle() }
+  }
+
+  private func becomeIdle() -> SessionReadiness {
     nextTransactionTime = nil
     trace?.follow(transaction)
     let status: TransactionStatus =

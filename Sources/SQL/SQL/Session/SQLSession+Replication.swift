@@ -9,18 +9,20 @@ import Values
 
 /// The session's way to the `ReplicationPlane`.
 extension SQLSession {
-  /// Runs a command of the replication protocol.
-  /// - Returns: false, with nothing done, for SQL.
-  func runReplicationCommand(_ text: String, sink: any ResultSink) async throws(SQLError) -> Bool {
-    guard facts.isForReplication, let plane = limits.replication, plane.isCommand(text) else { return false }
+  /// Whether a text is a command of the replication protocol, and no SQL.
+  func isReplicationCommand(_ text: String) -> Bool {
+    facts.isForReplication && limits.replication?.isCommand(text) == true
+  }
+
+  func runReplicationCommand(_ text: String, sink: any ResultSink) throws(SQLError) -> Wait? {
+    guard let plane = limits.replication else { return nil }
     if transaction?.phase == .failed { throw Self.abortedTransaction }
     let caller = replicationCaller()
     usesSlots = true
-    let tag = try await run(isTimed: false) { _ throws(SQLError) in
-      try await plane.run(command: text, for: caller, sink: sink)
+    return Wait { () throws(SQLError) in
+      sink.complete(tag: try await plane.run(command: text, for: caller, sink: sink))
+      return nil
     }
-    try await sink.complete(tag: tag)
-    return true
   }
 
   /// - Parameter make: turns one of the function's values into a row.

@@ -8,7 +8,6 @@ import Runtime
 import Schema
 import SessionState
 import SystemCatalog
-import Traces
 import Values
 
 extension SQLSession {
@@ -65,15 +64,6 @@ extension SQLSession {
       in: bindingContext(), catalogVersion: catalog.version,
       viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: planGeneration, clock: clock
     ) { given, context throws(SQLError) in try texts.sharedPlan(of: statement, given: given, in: context, self) }
-  }
-
-  /// Runs the work of one statement in a task that `cancel` and the statement's timeout can stop.
-  /// - Parameter span: the parent of the spans that the work begins.
-  func run<T: Sendable>(isTimed: Bool = true, in span: TraceSpan? = nil, _ work: @escaping StatementTask<T>.Work)
-    async throws(SQLError) -> T
-  {
-    let started = StatementTask(isTimed: isTimed, in: span, of: self, work)
-    return try started.end(with: await started.task.value, in: self)
   }
 
   func startStatementTimer(for number: UInt64) {
@@ -153,7 +143,7 @@ extension SQLSession {
 
   func statementDeadline() -> Deadline? {
     guard settings.statementTimeoutMilliseconds > 0 else { return nil }
-    // A function may catch the timeout, and its statement goes on then. So only the timer of `run` stops these.
+    // A function may catch the timeout, and its statement goes on then. So only the timer of their task stops these.
     var statement = runningPortal?.statement
     switch statement?.statement.syntax {
     case .execute(let name, _)?: statement = prepared[name]

@@ -24,10 +24,20 @@ extension SQLSession {
     settings.beginTransaction()
   }
 
-  /// Ends the transaction for good.
-  /// - Throws: what the data plane's commit throws; the transaction is over then too.
-  func commitTransaction() async throws(SQLError) {
-    guard let ending = transaction else { return }
+  /// Ends the transaction for good. After an error of the wait it is over, too.
+  func commitTransaction() -> Wait? {
+    guard let ending = transaction else { return nil }
+    guard
+      ending.data != nil || ending.hasDeferredEvents || portals.wantToBeHeld || commitGuard != nil
+        || !ending.droppedAtCommit.isEmpty || !emptiedAtCommit.isEmpty
+    else { return leave(committed: ending, began: nil) }
+    return Wait { [self] () throws(SQLError) in
+      leave(committed: ending, began: try await commitData(of: ending))
+    }
+  }
+
+  /// - Returns: when the data plane's commit began; nil where there was none.
+  private func commitData(of ending: SessionTransaction) async throws(SQLError) -> UInt64? {
     do throws(SQLError) {
       if ending.hasDeferredEvents { try await runDeferredAtCommit() }
       if portals.wantToBeHeld { try await portals.hold() }
@@ -38,17 +48,20 @@ extension SQLSession {
       await rollBackTransaction()
       throw error
     }
-    let began = ending.data.map { _ in clock.monotonicNanoseconds() }
-    if let data = ending.data {
-      do throws(SQLError) {
-        try await commit(data)
-      } catch {
-        // Where it may have committed, there is nothing left to roll back.
-        if error.state == .statementCompletionUnknown { transaction?.takeData() }
-        await rollBackTransaction()
-        throw error
-      }
+    guard let data = ending.data else { return nil }
+    let began = clock.monotonicNanoseconds()
+    do throws(SQLError) {
+      try await commit(data)
+    } catch {
+      // Where it may have committed, there is nothing left to roll back.
+      if error.state == .statementCompletionUnknown { transaction?.takeData() }
+      await rollBackTransaction()
+      throw error
     }
+    return began
+  }
+
+  private func leave(committed ending: SessionTransaction, began: UInt64?) -> Wait? {
     countCommit(of: ending, began: began)
     transaction = nil
     activity.releaseTables()
@@ -57,11 +70,14 @@ extension SQLSession {
     giveBackMemory()
     counts.commits += 1
     if !ending.rowsChanged.isEmpty { SessionStatistics.count(ending.rowsChanged, in: self) }
-    if !ending.channels.isEmpty || ending.notificationTurn != nil {
-      await publish(ending.channels, in: ending.notificationTurn)
+    let notifies = !ending.channels.isEmpty || ending.notificationTurn != nil
+    guard notifies || ending.statistics != nil || advisoryLocks.hasThoseOfTransaction else { return nil }
+    return Wait { [self] in
+      if notifies { await publish(ending.channels, in: ending.notificationTurn) }
+      if advisoryLocks.hasThoseOfTransaction { await advisoryLocks.transactionEnded() }
+      if let statistics = ending.statistics { await SessionStatistics.publish(statistics, in: self) }
+      return nil
     }
-    if advisoryLocks.hasThoseOfTransaction { await advisoryLocks.transactionEnded() }
-    if let statistics = ending.statistics { await SessionStatistics.publish(statistics, in: self) }
   }
 
   func rollBackTransaction() async {
@@ -77,9 +93,7 @@ extension SQLSession {
   }
 
   /// An implicit transaction is over: the simple query ended, or Sync came.
-  func commitImplicitTransaction() async throws(SQLError) {
-    if transaction?.phase == .implicit { try await commitTransaction() }
-  }
+  func commitImplicitTransaction() -> Wait? { transaction?.phase == .implicit ? commitTransaction() : nil }
 
   /// An error goes to the client: it is counted, and fails the transaction.
   func fail(with error: SQLError) async {

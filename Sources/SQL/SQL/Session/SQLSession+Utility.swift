@@ -95,8 +95,7 @@ extension SQLSession {
       if analyzes { try await SessionStatistics.analyze(tables, in: self) }
       return .command(tag: command)
     case .transaction(let transaction):
-      let readTime = execution.statement.statement.readTime
-      return .command(tag: try await TransactionCommands.run(transaction, asOf: readTime, in: self, sink: sink))
+      return .command(tag: try await TransactionCommands.run(transaction, in: self, sink: sink))
     case .lockTables(let relations, let mode, let isNoWait):
       try await LockCommand.run(relations, mode: mode, isNoWait: isNoWait, execution, in: self, sink: sink)
       return .command(tag: "LOCK TABLE")

@@ -88,16 +88,11 @@ extension SQLSession {
 
   // MARK: At a leader
 
-  // A statement with a `WritePlan` becomes one request without waiting. The session then attempts it within the client's message,
-  // or sends it and waits.
-
-  func step(of plan: WritePlan, _ evaluation: EvaluationContext) -> Result<WritePlan.Step, SQLError> {
-    Result { () throws(SQLError) in
-      try plan.step(evaluation) { sequence, count in
-        let values = dataPlane.cachedValues(of: sequence, count: count, in: transaction?.data?.id)
-        if let last = values?.last, Rule.defaultsSetLastValue.holds { sequenceValues.took(last, of: sequence) }
-        return values
-      }
+  func step(of plan: WritePlan, _ evaluation: EvaluationContext) throws(SQLError) -> WritePlan.Step {
+    try plan.step(evaluation) { sequence, count in
+      let values = dataPlane.cachedValues(of: sequence, count: count, in: transaction?.data?.id)
+      if let last = values?.last, Rule.defaultsSetLastValue.holds { sequenceValues.took(last, of: sequence) }
+      return values
     }
   }
 }

@@ -14,7 +14,7 @@ import Values
 /// One client's session: prepared statements, portals, settings, and the running of statements one after the other.
 ///
 /// An actor on its connection's loop, so a statement moves between wire, session and data plane without a switch of
-/// threads. Each statement runs in a task of its own: cancelling that task is how a statement is stopped.
+/// threads. `RequestRun` serves its requests.
 package actor SQLSession: Session, LoopActor {
   let dataPlane: any DataPlane
   /// The same plane; nil in the cluster's own database.
@@ -39,16 +39,13 @@ package actor SQLSession: Session, LoopActor {
   let publishedSettings = PublishedSettings()
   var prepared = PreparedStatements()
   let portals: Portals
-  /// What `queryAtOnce` has parsed and could not answer, for `simpleQuery`.
-  var declinedQuery: (sql: String, statements: [Portal])?
+  let requests = RequestRun()
   /// See `requireRoom`.
   let keptMemory: MemoryShare
   /// Nil between transactions.
   var transaction: SessionTransaction?
   /// Where the running statement stands.
   var place = StatementPlace()
-  /// Those that follow it in a simple query.
-  var laterStatements: ArraySlice<Portal> = []
   let routines = RoutineState()
   /// Temporary tables that were made `ON COMMIT DELETE ROWS`.
   var emptiedAtCommit: [TableID] = []
@@ -68,8 +65,6 @@ package actor SQLSession: Session, LoopActor {
   let trace: SessionTrace?
   let texts: SessionTexts
   let sharedPlans: SharedPlans
-  /// What the running statement's task works on; the task cannot be given it, as it belongs to this actor.
-  var current: Work?
   let knownNames: KnownNames
   /// Made anew when the settings are others.
   var sharedWithExecutors: Executor.Session?
@@ -97,13 +92,8 @@ package actor SQLSession: Session, LoopActor {
   /// Set where it runs the statements of other nodes' sessions.
   let standIn: StandIn?
 
-  enum Work {
-    case statement(CachedStatement)
-    case portal(Portal)
-  }
-
   /// The portal whose statement runs.
-  var runningPortal: Portal? { if case .portal(let portal)? = current { portal } else { nil } }
+  var runningPortal: Portal? { requests.portal }
 
   init(
     dataPlane: any DataPlane, clock: any Clock, random: any RandomSource, limits: SessionLimits, settings: Settings,
@@ -164,43 +154,10 @@ package actor SQLSession: Session, LoopActor {
     await dropTemporaryTables()
   }
 
-  // MARK: - Simple query
+  // MARK: - Requests
 
-  package func simpleQuery(_ sent: String, sink: any ResultSink) async throws(SQLError) {
-    let sql = standardText(sent)
-    portals.close("")
-    messageCame(sql)
-    defer { nextTransactionTime = nil }
-    do throws(SQLError) {
-      if facts.isForReplication, try await runReplicationCommand(sent, sink: sink) { return }
-      let statements =
-        if let declined = declinedQuery.take(), declined.sql.utf8.elementsEqual(sql.utf8) {
-          declined.statements
-        } else if let script = try await scriptIfLong(sql) {
-          statements(of: script, long: sql)
-        } else {
-          try texts.statements(of: sql, in: self)
-        }
-      if statements.isEmpty {
-        try await sink.emptyQuery()
-        return
-      }
-      defer { laterStatements = [] }
-      for (index, portal) in statements.enumerated() {
-        laterStatements = statements[(index + 1)...]
-        place = StatementPlace(isAlone: statements.count == 1, isLast: index == statements.count - 1)
-        current = .portal(portal)
-        defer { current = nil }
-        _ = try await MeteredCall(of: portal, isLast: place.isLast, in: self).run(in: self, rows: CommandTag.count(in:))
-        {
-          session throws(SQLError) in
-          try await session.runSimple(sink: sink)
-        }
-      }
-    } catch {
-      await fail(with: error)
-      throw TraceComment(in: sql)?.located(error) ?? error
-    }
+  package nonisolated func begin(_ request: SessionRequest, for requester: Requester) -> SessionReply? {
+    onOwnLoop(with: (request, requester)) { $0.requests.begin($1.0, for: $1.1, in: $0) }
   }
 
   /// A client's text, with its strings as the parser reads them.
@@ -225,32 +182,6 @@ package actor SQLSession: Session, LoopActor {
       sql, at: UInt64(clamping: statementTime &+ SystemTime.epochMicroseconds),
       transactionStart: UInt64(clamping: start &+ SystemTime.epochMicroseconds),
       applicationName: settings.applicationName)
-  }
-
-  /// - Returns: the command tag.
-  private func runSimple(sink: any ResultSink) async throws(SQLError) -> String {
-    guard let portal = runningPortal else { throw SQLError(.internalError, "no statement to run") }
-    let statement = portal.statement
-    if !dataPlane.catalogIsCurrent { try await requireCurrentCatalog(for: statement) }
-    let result = try await start(statement, parameters: portal.parameters, sink: sink)
-    let tag: String
-    switch result {
-    case .command(let done): tag = done
-    case .rows(let cursor, let columns, let tagName, let count):
-      // The first rows before their description: what fails at once is an error without a result.
-      var next = try await cursor.nextRows()
-      if let columns { try await sink.columns(columns) }
-      var sent = 0
-      while let rows = next {
-        sent += rows.count
-        try await sink.rows(rows, columns: columns ?? [], settings: formatSettings)
-        next = try await cursor.nextRows()
-      }
-      tag = tagName.tag(count: count ?? sent)
-    }
-    if place.isLast { try await commitImplicitTransaction() }
-    try await sink.complete(tag: tag)
-    return tag
   }
 
   static func noStatement(_ name: String) -> SQLError {

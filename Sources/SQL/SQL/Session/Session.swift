@@ -3,9 +3,12 @@ import Schema
 import SessionState
 import Values
 
-/// One client's session, as the wire protocol drives it. Calls never overlap, but for `cancel`, which may come at any
-/// time from anywhere. Knows nothing of message formats; the wire knows nothing of SQL.
+/// One client's session, as the wire protocol drives it. It knows no message format, and the wire knows no SQL.
+///
+/// A request begins only when the last one has ended. `cancel` and `abandon` may come at any time, from any thread.
 package protocol Session: AnyObject, Sendable {
+  nonisolated var loop: any Loop { get }
+
   /// Settings that the client is told at start and on change, in PostgreSQL's order and spelling
   /// (`server_version`, `client_encoding`, …).
   func reportedSettings() async -> [(name: String, value: String)]
@@ -13,114 +16,17 @@ package protocol Session: AnyObject, Sendable {
   /// Who the session serves; called once, before anything runs.
   func attach(_ client: SessionClient) async
 
-  /// Waits until the node has time for the client's next statement. Call it where `admitAtOnce` says no.
-  /// - Throws: 53000 where the database's queue is full; 57014 after a cancel or a timeout.
-  func admit(_ subject: QueuedStatement) async throws(SQLError)
-
-  /// Runs every statement of a simple query. Statements before the one that throws have taken effect as PostgreSQL's
-  /// rules for multi-statement queries say (manual, 55.2.2.1); the results so far are in the sink.
-  func simpleQuery(_ sql: String, sink: any ResultSink) async throws(SQLError)
-
-  /// `Parse`: an OID of 0 means "infer". The name "" is the unnamed statement.
-  func parse(name: String, sql: String, parameterTypes: [UInt32]) async throws(SQLError)
-  /// `Bind`: nil is NULL. Format lists are as in the message: none, one for all, or one each.
-  func bind(
-    portal: String, statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],
-    resultFormats: [DataFormat]
-  ) async throws(SQLError)
-  func describe(statement: String) async throws(SQLError) -> StatementDescription
-  /// Nil where the portal yields no rows.
-  func describe(portal: String) async throws(SQLError) -> [ResultColumn]?
-  /// `Execute`: at most `maxRows` rows (0: all). Does not call `sink.columns`: the client described or did not care.
-  /// - Parameter syncFollows: whether the next message is known to be Sync, so that nothing else can belong to this
-  ///   statement's implicit transaction. False where that is not known: it costs time only.
-  func execute(
-    portal: String, maxRows: Int, syncFollows: Bool, sink: any ResultSink
-  ) async throws(SQLError) -> ExecuteOutcome
-  func close(statement: String) async
-  func close(portal: String) async
-  /// `Sync`: ends the implicit transaction of what ran since the last one; after an error, forgets it.
-  func sync() async throws(SQLError)
-  /// The client is about to hear `ReadyForQuery`.
-  func ready() async -> SessionReadiness
+  /// Call it on the session's loop.
+  /// - Returns: nil where the request waits or fails. The requester's `resume` gets its end then, after this call.
+  nonisolated func begin(_ request: SessionRequest, for requester: Requester) -> SessionReply?
+  /// The client is about to hear `ReadyForQuery`. Call it on the session's loop.
+  nonisolated func readiness() -> SessionReadiness
   /// Makes the running statement end with 57014 soon. Does nothing when none runs.
   nonisolated func cancel()
   /// The same where the connection ends. No handler of a function catches it.
   nonisolated func abandon()
   /// The client is gone: everything it holds is let go.
   func terminate(_ ending: SessionEnding) async
-
-  // What needs no waiting, asked on the session's loop. Where the session declines, the caller takes the way that waits. Errors
-  // come that way, too.
-
-  nonisolated func admitAtOnce() -> Bool
-  /// A simple query of one statement. After nil, nothing has happened.
-  nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult?
-  nonisolated func roundAtOnce(_ round: Round) -> RoundOutcome
-}
-
-/// Bind of the unnamed portal, and Execute for all of its rows.
-package struct Round: Sendable {
-  package var statement: String
-  package var parameters: [ArraySlice<UInt8>?]
-  package var parameterFormats: [DataFormat]
-  package var resultFormats: [DataFormat]
-  /// As for `Session.execute`.
-  package var syncFollows: Bool
-
-  package init(
-    statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat],
-    syncFollows: Bool
-  ) {
-    self.statement = statement
-    self.parameters = parameters
-    self.parameterFormats = parameterFormats
-    self.resultFormats = resultFormats
-    self.syncFollows = syncFollows
-  }
-}
-
-/// How far a round has come without waiting.
-package enum RoundOutcome: Sendable {
-  /// Nothing has happened.
-  case unbound
-  /// The portal is there, and has yet to run. Its columns are nil where it yields no rows.
-  case bound(columns: [ResultColumn]?)
-  /// A Sync that follows has nothing left to do.
-  case answered(ImmediateResult)
-}
-
-/// How a client's message names the statement that waits for admission.
-package enum QueuedStatement: Sendable {
-  case text(String)
-  case prepared(name: String)
-  case portal(name: String)
-}
-
-/// A session without a queue.
-extension Session {
-  package nonisolated func admitAtOnce() -> Bool { true }
-  package func admit(_ subject: QueuedStatement) async throws(SQLError) {}
-}
-
-/// All that a statement yields.
-package final class ImmediateResult: @unchecked Sendable {
-  // `@unchecked`: the session sets `readiness` before it hands the result over.
-  package let rows: [Row]
-  /// Nil where the statement is none that yields rows.
-  package let columns: [ResultColumn]?
-  package let settings: FormatSettings
-  /// The command tag, as `SELECT 1`.
-  package let tag: String
-  /// Set where the statement ends a simple query, or Sync follows it.
-  package var readiness: SessionReadiness?
-
-  package init(rows: [Row], columns: [ResultColumn]?, settings: FormatSettings, tag: String) {
-    self.rows = rows
-    self.columns = columns
-    self.settings = settings
-    self.tag = tag
-  }
 }
 
 /// What a client hears with `ReadyForQuery`, and what it may do then.
@@ -158,33 +64,22 @@ package struct IdleLimit: Hashable, Sendable {
   }
 }
 
-package enum ExecuteOutcome: Sendable {
-  /// The command tag, as `INSERT 0 1`.
-  case complete(tag: String)
-  case suspended
-  case empty
-}
-
-package struct StatementDescription: Sendable {
-  package var parameterTypes: [SQLType]
-  /// Nil where the statement yields no rows.
-  package var columns: [ResultColumn]?
-  package init(parameterTypes: [SQLType], columns: [ResultColumn]?) {
-    self.parameterTypes = parameterTypes
-    self.columns = columns
-  }
-}
-
 /// Where a session puts what statements yield, in order. The wire protocol implements it; an `await` returns when the
 /// client has room for more, so a slow reader slows the statement. Calls throw when the client is gone.
+///
+/// The session makes the calls that do not wait on its loop.
 package protocol ResultSink: Sendable {
   /// The columns of the rows that follow (simple query only).
-  func columns(_ columns: [ResultColumn]) async throws(SQLError)
+  func columns(_ columns: [ResultColumn])
   /// Rows, in the session's current output settings.
-  func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) async throws(SQLError)
+  /// - Returns: how many of the first ones it has taken before it became full.
+  func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) throws(SQLError) -> Int
   /// The end of one statement (simple query only).
-  func complete(tag: String) async throws(SQLError)
-  func emptyQuery() async throws(SQLError)
+  func complete(tag: String)
+  func emptyQuery()
+  /// Whether the session has to call `drain` before it goes on.
+  var isFull: Bool { get }
+  func drain() async throws(SQLError)
   func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError)
   /// A reported setting changed.
   func parameterStatus(name: String, value: String) async throws(SQLError)
@@ -197,6 +92,20 @@ package protocol ResultSink: Sendable {
   func copyOutBegin(format: DataFormat, columnCount: Int) async throws(SQLError)
   func copyOut(_ bytes: [UInt8], rowEnds: [Int]) async throws(SQLError)
   func copyOutEnd() async throws(SQLError)
+}
+
+extension ResultSink {
+  package var isFull: Bool { false }
+  package func drain() async throws(SQLError) {}
+
+  /// Sends all of these rows, however slowly the client reads. Call it on the session's loop.
+  package func send(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) async throws(SQLError) {
+    var rest = rows[...]
+    while !rest.isEmpty {
+      rest = rest.dropFirst(try self.rows(rest, columns: columns, settings: settings))
+      try await drain()
+    }
+  }
 }
 
 /// Makes sessions; the node gives one to the wire protocol's listener.
@@ -214,8 +123,4 @@ package protocol SessionFactory: Sendable {
 
 extension SessionFactory {
   package func requireReady() async throws(SQLError) {}
-}
-
-extension Session {
-  package func terminate() async { await terminate(.orderly) }
 }

@@ -51,36 +51,32 @@ extension SQLSession {
   private var rank: AdmissionQueue.Rank { transaction == nil && advisoryLocks.isEmpty ? .new : .continuing }
 
   /// A leader may refuse a query or a change of rows whose transaction has done nothing yet. Other statements may commit several times.
-  func pass(for kind: StatementKind) -> AdmissionPass {
-    guard let admission else { return AdmissionPass(.unknown, .continuing) }
+  func rankAtLeaders(of kind: StatementKind) -> AdmissionQueue.Rank {
     switch kind {
     case .select, .insert, .update, .delete:
       let hasBegun = transaction.map { $0.hasQueried || $0.data != nil } ?? false
       // No client retries for a subscription or for the console.
-      let isSpared = hasBegun || !advisoryLocks.isEmpty || facts.isSubscriber || facts.isObserver
-      return AdmissionPass(admission.tag, isSpared ? .continuing : .new)
-    case .copy, .transaction, .schema, .other: return AdmissionPass(admission.tag, .continuing)
+      let isSpared = admission == nil || hasBegun || !advisoryLocks.isEmpty || facts.isSubscriber || facts.isObserver
+      return isSpared ? .continuing : .new
+    case .copy, .transaction, .schema, .other: return .continuing
     }
   }
 
-  package nonisolated func admitAtOnce() -> Bool {
-    onOwnLoop(with: ()) { session, _ in session.admission?.queue.admitsAtOnce(session.rank) ?? true }
-  }
+  /// Whether the node has time for the client's next statement.
+  var isAdmittedNow: Bool { admission?.queue.admitsAtOnce(rank) ?? true }
 
-  package func admit(_ subject: QueuedStatement) async throws(SQLError) {
-    guard let admission else { return }
-    switch subject {
-    case .text(let sql): messageCame(sql)
-    case .prepared(let name): messageCame(prepared[name]?.text ?? "")
-    case .portal(let name): messageCame(portals[name]?.clientText ?? "")
+  /// - Returns: 53000 where the database's queue is full; 57014 after a cancel or a timeout.
+  func awaitAdmission(of request: SessionRequest) async -> SQLError? {
+    switch request {
+    case .query(let sql), .extended(.parse(_, let sql, _), _): messageCame(sql)
+    case .extended(.bind(let bind), _): messageCame(prepared[bind.statement]?.text ?? "")
+    case .extended(.execute(let name, _), _): messageCame(portals[name]?.clientText ?? "")
+    case .extended(.describe, _), .extended(.close, _), .sync: break
     }
     // A timeout must not keep a client from ending its transaction.
     let timeout = rank == .new ? UInt64(settings.statementTimeoutMilliseconds) : 0
     activity.awaitsAdmission(true)
-    let failure = await admission.wait(rank, as: running, timeoutMilliseconds: timeout)
-    activity.awaitsAdmission(false)
-    guard let failure else { return }
-    await fail(with: failure)
-    throw failure
+    defer { activity.awaitsAdmission(false) }
+    return await admission?.wait(rank, as: running, timeoutMilliseconds: timeout)
   }
 }

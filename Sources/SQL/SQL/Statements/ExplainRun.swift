@@ -61,13 +61,13 @@ struct ExplainRun {
       counted.limits.spillSpace?.meter = counters.spills
       let start = session.clock.monotonicNanoseconds()
       let rows = try await counters.roundTrips.counting { () throws(SQLError) -> Int in
-        if let attempt, let query,
-          let figures = try await query.run(
-            attempt, by: session.dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads
-          )
-        {
-          counters.add(figures, for: query.program.tree.root)
-          return counters[query.program.tree.root]?.rows ?? 0
+        if let attempt, let query {
+          var outcome = query.run(attempt, for: executor, meter: counters.reads)
+          if case .waits(let answer) = outcome { outcome = try await answer() }
+          if let figures = query.rows(of: outcome) {
+            counters.add(figures, for: query.program.tree.root)
+            return counters[query.program.tree.root]?.rows ?? 0
+          }
         }
         attempt = nil
         return try await count(by: counted, session)

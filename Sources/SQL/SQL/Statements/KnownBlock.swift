@@ -22,7 +22,7 @@ struct KnownBlock {
       session.commitGuard == nil,
       session.runningPortal?.statement === first.statement
     else { return nil }
-    let later = session.laterStatements
+    let later = session.requests.laterStatements
     let inner = later.prefix { portal in
       switch portal.statement.statement.syntax {
       case .transaction(.commit), .transaction(.rollback): false

@@ -31,6 +31,7 @@ struct MeteredCall {
   private let sentText: String?
   private let comment: TraceComment?
   private let role: RoleID
+  private let rank: AdmissionQueue.Rank
   private let beganNanoseconds: UInt64
   /// False for a further Execute of a portal.
   private let isNewCall: Bool
@@ -42,14 +43,12 @@ struct MeteredCall {
   private static let sampledCalls = 16
 
   /// - Parameter isLast: whether no other statement can follow in its implicit transaction.
-  init(
-    of statement: CachedStatement, _ sentText: String?, _ comment: TraceComment?, isLast: Bool, isNewCall: Bool = true,
-    in session: isolated SQLSession
-  ) {
-    self.statement = statement
-    self.sentText = sentText
-    self.comment = comment
-    self.isNewCall = isNewCall
+  init(of portal: Portal, isLast: Bool, in session: isolated SQLSession) {
+    statement = portal.statement
+    sentText = portal.sentText
+    comment = portal.comment
+    isNewCall = portal.rows == nil
+    rank = session.rankAtLeaders(of: statement.kind)
     role = session.settings.role
     beganNanoseconds = session.clock.monotonicNanoseconds()
     if let trace = session.trace {
@@ -62,53 +61,33 @@ struct MeteredCall {
     if case .explain = statement.statement.syntax {} else { roundTrips = RoundTripMeter() }
   }
 
-  init(of portal: Portal, isLast: Bool, in session: isolated SQLSession) {
-    self.init(
-      of: portal.statement, portal.sentText, portal.comment, isLast: isLast, isNewCall: portal.rows == nil, in: session)
+  /// Runs the statement up to its first wait.
+  func measuring(_ work: () throws(SQLError) -> Wait?) throws(SQLError) -> Wait? {
+    if roundTrips == nil, span == nil { return try work() }
+    func counted() -> Result<Wait?, SQLError> {
+      RoundTripMeter.$current.withValue(roundTrips) { Result(catching: work) }
+    }
+    return try (span?.asCurrent(counted) ?? counted()).get()
   }
 
-  /// Runs a statement that may have to wait, and counts it.
-  /// - Parameter rows: how many it has returned or changed.
-  func run<Outcome: Sendable>(
-    in session: isolated SQLSession, rows: (Outcome) -> Int,
-    _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> Outcome
-  ) async throws(SQLError) -> Outcome {
-    let pass = session.pass(for: statement.kind)
-    // Tasks that the statement has started may outlive it.
-    defer { pass.endRefusals() }
-    // The requests that the statement sends to other nodes queue there by this pass.
-    let started = AdmissionPass.$current.withValue(pass) {
-      guard let meter = roundTrips else { return StatementTask(in: span, of: session, work) }
-      return RoundTripMeter.$current.withValue(meter) { StatementTask(in: span, of: session, work) }
-    }
-    do throws(SQLError) {
-      let outcome = try started.end(with: await started.task.value, in: session)
-      end(in: session, rows: rows(outcome))
-      return outcome
-    } catch {
-      end(in: session, rows: 0, failure: error.state)
-      throw error
-    }
-  }
-
-  /// Answers a statement without waiting, and counts it. Where `answer` declines, the general path counts it.
-  func answer(in session: isolated SQLSession, _ answer: () -> ImmediateResult?) -> ImmediateResult? {
-    func counted() -> ImmediateResult? {
-      if let meter = roundTrips {
-        RoundTripMeter.$current.withValue(meter, operation: answer)
-      } else {
-        answer()
+  /// Runs the rest of the statement.
+  func startTask(for wait: Wait, in session: isolated SQLSession, then ending: @escaping StatementTask.Ending)
+    -> StatementTask
+  {
+    let pass = AdmissionPass(session.admission?.tag ?? .unknown, rank)
+    var task = AdmissionPass.$current.withValue(pass) {
+      guard let roundTrips else { return StatementTask(for: wait, in: span, of: session, then: ending) }
+      return RoundTripMeter.$current.withValue(roundTrips) {
+        StatementTask(for: wait, in: span, of: session, then: ending)
       }
     }
-    let result = if let span { span.asCurrent(counted) } else { counted() }
-    guard let result else { return nil }
-    end(in: session, rows: CommandTag.count(in: result.tag))
-    return result
+    task.pass = pass
+    return task
   }
 
   /// As in PostgreSQL, `pg_stat_statements` omits failed statements, PREPARE and DEALLOCATE, and counts EXECUTE for the
   /// prepared statement.
-  private func end(in session: isolated SQLSession, rows: Int, failure: SQLState? = nil) {
+  func end(in session: isolated SQLSession, rows: Int, failure: SQLState? = nil) {
     let nanoseconds = session.clock.monotonicNanoseconds() &- beganNanoseconds
     session.counts.activeNanoseconds &+= nanoseconds
     var counted = statement

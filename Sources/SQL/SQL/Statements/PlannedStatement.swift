@@ -28,6 +28,7 @@ final class PlannedStatement: Sendable {
   let nearLookups: [NearLookup]
   let planningNanoseconds: UInt64
   private let knownKeys = Mutex<(catalogVersion: UInt64, keys: [KeyRange])?>(nil)
+  private let hasPartitions = Mutex<Bool?>(nil)
   /// Executions that go to a query thread at once, as an earlier one was long.
   private let longRunsLeft = Atomic(0)
 
@@ -68,6 +69,17 @@ final class PlannedStatement: Sendable {
     }
     if scope.isFixed { knownKeys.withLock { $0 = (catalog.version, keys) } }
     return keys
+  }
+
+  /// Whether it reads a partitioned table. That is the same for all executions.
+  func readsPartitions(_ executor: Executor) -> Bool {
+    hasPartitions.withLock { known in
+      let reads =
+        known
+        ?? ReadScope(of: plan, in: executor.catalog, executor.evaluation).tables.contains { $0.partitioning != nil }
+      known = reads
+      return reads
+    }
   }
 
   /// Whether the plan is right for the snapshot of an execution.

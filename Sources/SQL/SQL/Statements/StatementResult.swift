@@ -16,12 +16,4 @@ enum StatementResult {
     case .rows(_, _, let tag, _): tag != .select && tag != .fetch
     }
   }
-
-  /// The same, with the first rows fetched. A `LockingCursor` has found them, and must not lock them yet.
-  func withFirstRows() async throws(SQLError) -> StatementResult {
-    guard case .rows(let cursor, let columns, let tag, let count) = self, tag == .select, !(cursor is ListedRows),
-      !(cursor is LockingCursor)
-    else { return self }
-    return .rows(try await cursor.started(), columns: columns, tag, count: count)
-  }
 }

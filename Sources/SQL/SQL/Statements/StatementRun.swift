@@ -12,48 +12,137 @@ import Values
 /// A statement that fails with 40001 is undone and runs again, as long as the client cannot tell: none of its rows were sent, and no
 /// statement before it relied on the same snapshot (but see `isFinal`). So does one that was part of a deadlock where no statement before
 /// it can hold locks: its own are free then.
-struct StatementRun {
+///
+/// Each step calls the next one, or returns the `Wait` that does so. A statement whose rows this loop leads often needs no wait.
+final class StatementRun {
+  /// What a restart has to undo.
+  private struct Attempt {
+    let data: (any Transaction)?
+    let mark: SavepointMark?
+    let catalogVersion: UInt64
+    let effects: StatementEffects
+  }
+
   private var execution: Execution
-  private var planned: PlannedStatement
   private let sink: any ResultSink
+  /// The plan for all executions with these values. The execution may follow its `near` one.
+  private var general: PlannedStatement?
   /// Whether a function has taken the snapshot of the next attempt.
-  private var hasSnapshot: Bool
+  private var hasSnapshot = false
+  private var attempt: Attempt?
   private var history = RouteHistory()
+  /// Has the rows of an insert that a leader has not taken, with the numbers that they have drawn.
+  private var declined: DeclinedWrite?
   private var restarts = 0
+  private var outcome: StatementResult?
 
   private static let restartsMax = 5
   private static let firstPauseNanoseconds: UInt64 = 1_000_000
 
+  init(_ execution: Execution, sink: any ResultSink) {
+    self.execution = execution
+    self.sink = sink
+  }
+
+  /// For a caller that runs in a task.
   static func start(_ execution: Execution, in session: isolated SQLSession, sink: any ResultSink)
     async throws(SQLError) -> StatementResult
   {
+    let run = StatementRun(execution, sink: sink)
+    guard let wait = run.begin(session) else { return run.result }
+    return try await run.finish(after: wait, session)
+  }
+
+  /// - Returns: nil once there is a `result`. Otherwise the caller passes the wait to `finish`, which also throws each error.
+  func begin(_ session: isolated SQLSession) -> Wait? {
+    do throws(SQLError) { return try fillSlots(session) } catch {
+      return Wait { () throws(SQLError) in throw error }
+    }
+  }
+
+  func finish(after first: Wait, _ session: isolated SQLSession) async throws(SQLError) -> StatementResult {
+    var next: Wait? = first
+    while let wait = next {
+      do throws(SQLError) { next = try await wait.run() } catch {
+        next = try await restart(after: error, session)
+      }
+    }
+    return result
+  }
+
+  var result: StatementResult {
+    guard let outcome else { preconditionFailure("a statement has ended without a result") }
+    return outcome
+  }
+
+  private var planned: PlannedStatement {
+    guard let general else { preconditionFailure("a statement runs without a plan") }
+    return general
+  }
+
+  /// A wait that runs the whole statement.
+  private func whole(_ run: @escaping () async throws(SQLError) -> StatementResult) -> Wait {
+    Wait { () throws(SQLError) in
+      self.outcome = try await run()
+      return nil
+    }
+  }
+
+  // MARK: Before the attempts
+
+  private func fillSlots(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     if let standIn = session.standIn, case .utility(let syntax) = execution.plan.body {
       guard case .notify = syntax else { throw standIn.decline() }
     }
     if RegionalAttempt.suits(execution, in: session) {
-      return try await RegionalAttempt.run(execution, in: session, sink: sink)
+      return whole { () throws(SQLError) in
+        try await RegionalAttempt.run(self.execution, in: session, sink: self.sink)
+      }
     }
     session.passOnLockTimeout()
-    var hasSnapshot = false
-    if !execution.plan.slots.isEmpty, !execution.plan.explainsGenericPlan {
-      let lends = !session.routines.keepsSnapshot && execution.plan.beginsWithStableCalls
+    let plan = execution.plan
+    if plan.slots.isEmpty || plan.explainsGenericPlan { return try optimize(session) }
+    guard plan.hasSessionSlots else {
+      execution.executor = SlotValues.withOuterColumns(execution, in: session, sink: sink)
+      return try optimize(session)
+    }
+    return Wait { [self] () throws(SQLError) in
+      let lends = !session.routines.keepsSnapshot && plan.beginsWithStableCalls
       let reads = session.routines.sharedReadCount
       if lends {
-        try await session.portals.keepRows(from: execution.plan, in: session.transaction?.data)
+        try await session.portals.keepRows(from: plan, in: session.transaction?.data)
         session.transaction?.data?.beginStatement()
       }
       execution.executor = try await SlotValues.filled(execution, hasSnapshot: lends, in: session, sink: sink)
       hasSnapshot = lends && session.routines.sharedReadCount != reads
+      return try optimize(session)
     }
-    if case .utility(let syntax) = execution.plan.body {
-      return try await runUtility(syntax, execution, in: session, sink: sink)
+  }
+
+  private func optimize(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    switch execution.plan.body {
+    case .utility(.transaction(.begin(let tag, let options))):
+      if session.routines.isRestricted { try RestrictedOperation.admit(execution.statement.statement.syntax) }
+      outcome = .command(tag: tag)
+      return try TransactionCommands.begin(
+        options, asOf: execution.statement.statement.readTime, in: session, sink: sink)
+    case .utility(let syntax):
+      return whole { () throws(SQLError) in
+        try await Self.runUtility(syntax, self.execution, in: session, sink: self.sink)
+      }
+    case .routine:
+      session.transaction?.noteQuery()
+      return whole { () throws(SQLError) in try await Self.runCall(self.execution, in: session, sink: self.sink) }
+    case .select, .insert, .change, .explain: session.transaction?.noteQuery()
     }
-    session.transaction?.noteQuery()
-    if case .routine = execution.plan.body { return try await runCall(execution, in: session, sink: sink) }
     let quick = session.quickPlan(execution.plan, of: execution.statement, execution.executor.evaluation)
-    let planned = if let quick { execution.follow(quick) } else { try await session.optimize(execution) }
-    var run = StatementRun(execution: execution, planned: planned, sink: sink, hasSnapshot: hasSnapshot)
-    return try await run.attempts(session)
+    general = quick.map(execution.follow)
+    if quick != nil, !session.portals.hasRows { return try beginAttempts(session) }
+    return Wait { [self] () throws(SQLError) in
+      if general == nil { general = try await session.optimize(execution) }
+      try await session.portals.keepRows(from: execution.plan, in: session.transaction?.data)
+      return try beginAttempts(session)
+    }
   }
 
   /// A statement without a plan runs once, in its session.
@@ -94,58 +183,81 @@ struct StatementRun {
 
   // MARK: Attempts
 
-  private mutating func attempts(_ session: isolated SQLSession) async throws(SQLError) -> StatementResult {
-    if session.portals.hasRows {
-      try await session.portals.keepRows(from: execution.plan, in: session.transaction?.data)
-    }
+  private func beginAttempts(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     // The leader chooses the time of a query that is alone, so that one needs no transaction.
-    if planned.shape.fitsLeaderQuery, session.runsAlone, route(session) == .leaderQuery,
-      let rows = try await rowsAtLeader(session)
-    {
-      return .rows(ListedRows(rows), columns: execution.plan.columns, .select, count: nil)
+    guard planned.shape.fitsLeaderQuery, case let situation = session.situation, situation.runsAlone,
+      route(in: situation) == .leaderQuery
+    else { return try takeSnapshot(session) }
+    return try queryLeader(session)
+  }
+
+  private func takeSnapshot(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    let access = planned.near == nil ? execution.plan.rowAccess : .several
+    guard let data = try session.dataTransaction(for: access, writes: execution.plan.writes, query: query) else {
+      return try beginAttempt(in: nil, at: nil, session)
     }
-    while true {
-      let access = planned.near == nil ? execution.plan.rowAccess : .several
-      let data = try session.dataTransaction(for: access, writes: execution.plan.writes, query: query)
-      let isolation = data?.options.isolation ?? .readCommitted
-      if let data, isolation != .readCommitted {
-        if !data.hasSnapshot { try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: session) }
-        // Also by a statement that finds no reason to look at a row.
-        try await data.fixSnapshot()
-      }
-      let mark = data?.mark()
-      let likely = planned.near ?? planned
-      if let data, !hasSnapshot, !SnapshotChoice.beginScoped(execution, likely, in: data, of: session) {
-        try await SnapshotChoice.beginShared(execution, likely, in: data, of: session)
-      }
-      execution.executor.transaction = data
-      if execution.plan.writes { execution.executor.beginning = mark }
-      let catalogVersion = session.catalog.version
-      let effects = StatementEffects(in: session, runsRoutines: execution.plan.runsRoutines)
-      // What was read before is of an older snapshot.
-      execution.executor.forgetCommonRows()
-      do throws(SQLError) {
-        if let data, let near = planned.near { try await choose(near, in: data, session) }
-        if isolation == .serializable { try await execution.executor.notePartitions(readBy: execution.plan) }
-        var result = if execution.plan.changesRows { try await write(session) } else { try await read(session) }
-        if !result.isComplete { result = try await result.withFirstRows() }
-        if let transaction = session.transaction, data != nil || execution.plan.changesRows && transaction.data != nil {
-          transaction.noteStatement()
-          // The only statement commits while it could still run again.
-          if transaction.phase == .implicit, transaction.statementCount == 1, result.isComplete,
-            session.mayCommitByItself
-          {
-            try await session.commitStep()
-          }
-        }
-        return result
-      } catch {
-        guard await mayRestart(after: error, in: data, plannedAt: catalogVersion, session),
-          await undo(data, to: mark, session)
-        else { throw error }
-      }
-      effects.undo(in: session)
-      try await prepareRestart(session)
+    if data.options.isolation == .readCommitted || data.hasSnapshot { return try beginStatement(in: data, session) }
+    return Wait { [self] () throws(SQLError) in
+      try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: session)
+      // Also by a statement that finds no reason to look at a row.
+      try await data.fixSnapshot()
+      return try beginStatement(in: data, session)
+    }
+  }
+
+  private func beginStatement(in data: any Transaction, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    let mark = data.mark()
+    let likely = planned.near ?? planned
+    if hasSnapshot || SnapshotChoice.beginScoped(execution, likely, in: data, of: session) {
+      return try beginAttempt(in: data, at: mark, session)
+    }
+    return Wait { [self] () throws(SQLError) in
+      try await SnapshotChoice.beginShared(execution, likely, in: data, of: session)
+      return try beginAttempt(in: data, at: mark, session)
+    }
+  }
+
+  private func beginAttempt(in data: (any Transaction)?, at mark: SavepointMark?, _ session: isolated SQLSession)
+    throws(SQLError) -> Wait?
+  {
+    precondition(attempt == nil, "an attempt begins within another one")
+    execution.executor.transaction = data
+    if execution.plan.writes { execution.executor.beginning = mark }
+    // What was read before is of an older snapshot.
+    execution.executor.forgetCommonRows()
+    attempt = Attempt(
+      data: data, mark: mark, catalogVersion: session.catalog.version,
+      effects: StatementEffects(in: session, runsRoutines: execution.plan.runsRoutines))
+    let notesPartitions = data?.options.isolation == .serializable && planned.readsPartitions(execution.executor)
+    guard let data, planned.near != nil || notesPartitions else {
+      return try readOrWrite(session)
+    }
+    return Wait { [self] () throws(SQLError) in
+      if let near = planned.near { try await choose(near, in: data, session) }
+      try await execution.executor.notePartitions(readBy: execution.plan)
+      return try readOrWrite(session)
+    }
+  }
+
+  private func readOrWrite(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    guard execution.plan.changesRows else { return try read(session) }
+    try session.requireWritable(execution.plan.body.command)
+    return try write(session)
+  }
+
+  /// - Parameter result: has its first rows.
+  private func end(with result: StatementResult, _ session: isolated SQLSession) -> Wait? {
+    outcome = result
+    guard let attempt, let transaction = session.transaction,
+      attempt.data != nil || execution.plan.changesRows && transaction.data != nil
+    else { return nil }
+    transaction.noteStatement()
+    guard transaction.phase == .implicit, transaction.statementCount == 1, result.isComplete, session.mayCommitByItself
+    else { return nil }
+    // The only statement commits while it could still run again.
+    return Wait { () throws(SQLError) in
+      try await session.commitStep()
+      return nil
     }
   }
 
@@ -170,133 +282,157 @@ struct StatementRun {
 
   // MARK: Routes
 
-  private func route(_ session: isolated SQLSession, home: HomePlace = .nowhere) -> Route {
-    Routing.route(of: (execution.planned ?? planned).shape, home: home, in: session.situation, after: history)
+  private func route(in situation: SessionSituation, home: HomePlace = .nowhere) -> Route {
+    Routing.route(of: (execution.planned ?? planned).shape, home: home, in: situation, after: history)
   }
 
-  private mutating func write(_ session: isolated SQLSession) async throws(SQLError) -> StatementResult {
-    let plan = execution.plan
-    try session.requireWritable(plan.body.command)
+  private func write(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     let home = HomeCall(execution, in: session)
     let place = home?.place(in: session) ?? .nowhere
     if place == .here { RoundTripMeter.current?.noteHome() }
-    var declined: DeclinedWrite?
-    while true {
-      switch route(session, home: place) {
-      case .leaderWrite:
-        guard let done = try await sendToLeader(session, declined: &declined) else { continue }
-        return result(of: done.affectedCount, ListedRows(done.returned), session)
-      case .home:
-        if let report = try await home?.run(in: session, sink: sink) {
-          return result(of: report.affectedCount, inWith: report.countInWith, ListedRows(report.rows), session)
+    switch route(in: session.situation, home: place) {
+    case .leaderWrite: return try writeAtLeader(session)
+    case .home:
+      return Wait { [self] () throws(SQLError) in
+        guard let report = try await home?.run(in: session, sink: sink) else {
+          history.noteDeclined(.home)
+          return try write(session)
         }
-        history.noteDeclined(.home)
-      case .gateway, .leaderQuery:
-        // A load gives its table a new version, which the other parts of a statement would not know, nor one that calls this one.
-        if plan.changes.isEmpty,
-          session.routines.frames.allSatisfy({ $0.function.name.isEmpty || $0.function.traits.isProcedure })
-        {
-          execution.executor.loadPermission = session.loadPermission
-        }
+        return end(changing: report.affectedCount, inWith: report.countInWith, ListedRows(report.rows), session)
+      }
+    case .gateway, .leaderQuery:
+      // A load gives its table a new version, which the other parts of a statement would not know, nor one that calls this one.
+      if execution.plan.changes.isEmpty,
+        session.routines.frames.allSatisfy({ $0.function.name.isEmpty || $0.function.traits.isProcedure })
+      {
+        execution.executor.loadPermission = session.loadPermission
+      }
+      session.prepareWrites(of: &execution.executor, within: execution.planned, sink: sink)
+      return Wait { [self] () throws(SQLError) in
         let thread = execution.planned?.isCheap == true ? nil : session.queryLoop
-        session.prepareWrites(of: &execution.executor, within: execution.planned, sink: sink)
-        let outcome = try await execution.executor.execute(plan, declined: declined, on: thread)
-        return result(of: outcome.affectedCount, inWith: outcome.countInWith, outcome.reader, session)
+        let done = try await execution.executor.execute(execution.plan, declined: declined, on: thread)
+        return end(changing: done.affectedCount, inWith: done.countInWith, done.reader, session)
       }
     }
   }
 
   /// Counts the rows that the statement has changed.
-  private func result(
-    of count: Int, inWith: Int = 0, _ rows: @autoclosure () -> any Operator, _ session: isolated SQLSession
-  )
-    -> StatementResult
-  {
+  private func end(
+    changing count: Int, inWith: Int = 0, _ rows: @autoclosure () -> any Operator, _ session: isolated SQLSession
+  ) -> Wait? {
     let plan = execution.plan
     session.transaction?.noteWrite(of: count, inWith: inWith, by: plan)
     let compiled = CompiledWrites.of(plan)
-    guard let table = compiled.table else { return .rows(rows(), columns: plan.columns, .select, count: nil) }
-    guard let tag = compiled.tag else { return .command(tag: "MERGE \(count)") }
+    guard let table = compiled.table else { return end(selecting: rows(), session) }
+    guard let tag = compiled.tag else { return end(with: .command(tag: "MERGE \(count)"), session) }
     session.transaction?.rowsChanged.change(table, default: RowChanges()) { $0.add(count, by: tag) }
-    guard let columns = plan.columns else { return .command(tag: tag.tag(count: count)) }
-    return .rows(rows(), columns: columns, tag, count: count)
+    guard let columns = plan.columns else { return end(with: .command(tag: tag.tag(count: count)), session) }
+    return end(with: .rows(rows(), columns: columns, tag, count: count), session)
+  }
+
+  /// The attempt lasts until a query has its first rows. A `LockingCursor` has found them, and must not lock them yet.
+  private func end(selecting rows: any Operator, _ session: isolated SQLSession) -> Wait? {
+    let columns = execution.plan.columns
+    if rows is ListedRows || rows is LockingCursor {
+      return end(with: .rows(rows, columns: columns, .select, count: nil), session)
+    }
+    return Wait { () throws(SQLError) in
+      self.end(with: .rows(try await rows.started(), columns: columns, .select, count: nil), session)
+    }
   }
 
   /// A query, which may lock its rows, or `EXPLAIN`.
-  private mutating func read(_ session: isolated SQLSession) async throws(SQLError) -> StatementResult {
+  private func read(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     if execution.plan.runsRoutines { session.attachValues(to: &execution.executor, sink: sink) }
-    let columns = execution.plan.columns
     if case .explain(let plan) = execution.plan.body {
-      let lines = try await ExplainRun(plan, execution, sink: sink).lines(in: session)
-      return .rows(ListedRows(lines), columns: columns, .explain, count: nil)
+      return Wait { [self] () throws(SQLError) in
+        let lines = try await ExplainRun(plan, execution, sink: sink).lines(in: session)
+        return end(with: .rows(ListedRows(lines), columns: execution.plan.columns, .explain, count: nil), session)
+      }
     }
-    if let strength = (execution.planned ?? planned).lockStrength {
-      try session.requireWritable("SELECT \(strength.clause)")
-      if let rows = try await lockedRows(session) { return .rows(rows, columns: columns, .select, count: nil) }
+    guard let strength = (execution.planned ?? planned).lockStrength else {
+      return route(in: session.situation) == .leaderQuery ? try queryLeader(session) : queryHere(session)
     }
-    if route(session) == .leaderQuery, let rows = try await rowsAtLeader(session) {
-      return .rows(ListedRows(rows), columns: columns, .select, count: nil)
-    }
-    guard let query else { throw SQLError(.internalError, "a statement that is no query") }
-    return .rows(try await open(query, session), columns: columns, .select, count: nil)
+    try session.requireWritable("SELECT \(strength.clause)")
+    let asksLeader = execution.statement.reader != .cursor && route(in: session.situation) == .leaderWrite
+    return asksLeader ? try writeAtLeader(session) : lockHere(session)
   }
 
   private var query: SelectPlan? { if case .select(let plan) = execution.plan.body { plan } else { nil } }
 
-  /// - Returns: nil where the query's operators lock the rows.
-  private mutating func lockedRows(_ session: isolated SQLSession) async throws(SQLError)
-    -> (any Operator)?
-  {
-    let locksAtFetch = execution.statement.reader == .cursor
-    var declined: DeclinedWrite?
-    if !locksAtFetch, route(session) == .leaderWrite, let locked = try await sendToLeader(session, declined: &declined)
-    {
-      session.transaction?.noteWrite(of: locked.returned.count)
-      return ListedRows(locked.returned)
+  private func queryHere(_ session: isolated SQLSession) -> Wait {
+    Wait { [self] () throws(SQLError) in
+      guard let query else { throw SQLError(.internalError, "a statement that is no query") }
+      return end(selecting: try await open(query, session), session)
     }
+  }
+
+  private func lockHere(_ session: isolated SQLSession) -> Wait {
     session.transaction?.noteWrite(of: 0)
     session.transaction?.watchLocks(of: &execution.executor)
-    guard locksAtFetch, let query else { return nil }
-    return try await LockingCursor(query, execution.executor, on: session.queryLoop)
-  }
-
-  /// - Parameter declined: gets the rows of an insert that the leader has not taken, with the numbers that they have drawn.
-  /// - Returns: nil where the leader declines.
-  private mutating func sendToLeader(_ session: isolated SQLSession, declined: inout DeclinedWrite?)
-    async throws(SQLError) -> MutationResult?
-  {
-    if let plan = execution.planned?.writePlan, plan.fits(execution.executor.transaction) {
-      let begun = session.runningPortal?.begunWrite.take().flatMap { $0.plan === plan ? $0.step : nil }
-      switch try (begun ?? session.step(of: plan, execution.executor.evaluation)).get() {
-      case .waits: break
-      case .fails(let rows): declined = DeclinedWrite(rows: rows)
-      case .nothing: return MutationResult.none
-      case .send(let write):
-        if let result = try await execution.executor.runAtLeader(write, on: plan.table) {
-          if let scan = plan.scan { session.count(scan) }
-          return result
-        }
-        declined = DeclinedWrite(write)
+    guard execution.statement.reader == .cursor, let query else { return queryHere(session) }
+    return Wait { [self] () throws(SQLError) in
+      guard let cursor = try await LockingCursor(query, execution.executor, on: session.queryLoop) else {
+        return queryHere(session)
       }
+      return end(selecting: cursor, session)
     }
-    history.noteDeclined(.leaderWrite)
-    return nil
   }
 
-  /// - Returns: nil where the leader declines.
-  private mutating func rowsAtLeader(_ session: isolated SQLSession) async throws(SQLError) -> [Row]? {
-    let executor = execution.executor
-    guard let query = execution.planned?.leaderQuery,
-      let attempt = query.attempt(executor.evaluation, in: executor.catalog),
-      executor.seesAllWrites(to: query.program.relations),
-      let rows = try await query.run(
-        attempt, by: session.dataPlane, in: executor.transaction, deadline: executor.deadline)
-    else {
+  // MARK: At a leader
+
+  private func writeAtLeader(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    guard let plan = execution.planned?.writePlan, plan.fits(execution.executor.transaction) else {
+      return try take(nil, session)
+    }
+    switch try session.step(of: plan, execution.executor.evaluation) {
+    case .waits: return try take(nil, session)
+    case .fails(let rows):
+      declined = DeclinedWrite(rows: rows)
+      return try take(nil, session)
+    case .nothing: return try take(MutationResult.none, session)
+    case .send(let write):
+      let outcome = execution.executor.runAtLeader(write, on: plan.table)
+      guard case .waits(let answer) = outcome else { return try take(outcome.result, of: write, plan, session) }
+      return Wait { () throws(SQLError) in try self.take(try await answer(), of: write, plan, session) }
+    }
+  }
+
+  private func take(_ result: MutationResult?, of write: LeaderWrite, _ plan: WritePlan, _ session: isolated SQLSession)
+    throws(SQLError) -> Wait?
+  {
+    if result == nil { declined = DeclinedWrite(write) } else if let scan = plan.scan { session.count(scan) }
+    return try take(result, session)
+  }
+
+  /// - Parameter result: nil where the leader declines.
+  private func take(_ result: MutationResult?, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    guard let result else {
+      history.noteDeclined(.leaderWrite)
+      return execution.plan.changesRows ? try write(session) : lockHere(session)
+    }
+    if execution.plan.changesRows { return end(changing: result.affectedCount, ListedRows(result.returned), session) }
+    session.transaction?.noteWrite(of: result.returned.count)
+    return end(selecting: ListedRows(result.returned), session)
+  }
+
+  private func queryLeader(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    guard let query = execution.planned?.leaderQuery, let outcome = query.run(for: execution.executor) else {
+      return try take(.declined, of: nil, session)
+    }
+    guard case .waits(let answer) = outcome else { return try take(outcome, of: query, session) }
+    return Wait { () throws(SQLError) in try self.take(try await answer(), of: query, session) }
+  }
+
+  private func take(_ outcome: LeaderOutcome, of query: LeaderQuery?, _ session: isolated SQLSession) throws(SQLError)
+    -> Wait?
+  {
+    guard let query, let rows = query.rows(of: outcome) else {
       history.noteDeclined(.leaderQuery)
-      return nil
+      return attempt == nil ? try takeSnapshot(session) : queryHere(session)
     }
     for scan in query.program.scans { session.count(scan) }
-    return rows
+    return end(selecting: ListedRows(rows), session)
   }
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
@@ -314,6 +450,17 @@ struct StatementRun {
   }
 
   // MARK: Restarts
+
+  /// - Returns: the next attempt.
+  private func restart(after error: SQLError, _ session: isolated SQLSession) async throws(SQLError) -> Wait {
+    guard let failed = attempt.take(),
+      await mayRestart(after: error, in: failed.data, plannedAt: failed.catalogVersion, session),
+      await undo(failed.data, to: failed.mark, session)
+    else { throw error }
+    failed.effects.undo(in: session)
+    try await prepareRestart(session)
+    return Wait { () throws(SQLError) in try self.takeSnapshot(session) }
+  }
 
   private func mayRestart(
     after error: SQLError, in data: (any Transaction)?, plannedAt catalogVersion: UInt64, _ session: isolated SQLSession
@@ -363,11 +510,13 @@ struct StatementRun {
     return true
   }
 
-  private mutating func prepareRestart(_ session: isolated SQLSession) async throws(SQLError) {
+  private func prepareRestart(_ session: isolated SQLSession) async throws(SQLError) {
     precondition(restarts < Self.restartsMax, "a statement restarts \(restarts + 1) times")
     restarts += 1
     hasSnapshot = false
     history = RouteHistory()
+    declined = nil
+    outcome = nil
     session.registry.countRestart()
     // Twice as long each time, less up to half of it by chance, so that two losers do not meet again.
     let whole = Self.firstPauseNanoseconds << UInt64(restarts)
@@ -386,6 +535,6 @@ struct StatementRun {
     if wasLifted, !execution.plan.slots.isEmpty {
       execution.executor = try await SlotValues.filled(execution, in: session, sink: sink)
     }
-    planned = try await session.optimize(execution)
+    general = try await session.optimize(execution)
   }
 }

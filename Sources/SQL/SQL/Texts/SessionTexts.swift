@@ -97,12 +97,11 @@ final class SessionTexts {
 
   /// A prepared statement, with its text and the values of its literals if these are lifted. One that no longer fits is planned
   /// anew from its text.
-  func preparedStatement(_ found: CachedStatement?, named name: String, in session: isolated SQLSession)
+  func preparedStatement(_ statement: CachedStatement, named name: String, in session: isolated SQLSession)
     throws(SQLError) -> (
       CachedStatement, lifted: (sql: String, values: [Datum])?
     )
   {
-    guard let statement = found else { throw SQLSession.noStatement(name) }
     guard let lifted = statement.lifted, let (sql, values, time) = unnamed else {
       return (statement, nil)
     }

@@ -55,11 +55,9 @@ extension NodeCore {
 extension Session {
   /// - Returns: the rows of all statements.
   package func run(_ sql: String) async throws(SQLError) -> [Row] {
-    // As a connection does.
-    if !admitAtOnce() { try await admit(.text(sql)) }
-    if let result = queryAtOnce(sql) { return result.rows }
     let sink = RowSink()
-    try await simpleQuery(sql, sink: sink)
+    // As a connection does.
+    _ = try await send(.query(sql), sink: sink, needsAdmission: true)
     return sink.rows
   }
 }

@@ -7,11 +7,9 @@ import Values
 
 /// The leader of a tablet in memory. A query that waits goes through its binary form, as on its way to another node.
 extension MemoryDataPlane {
-  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome {
-    state.withLock { $0.readsAtOnce } ? run(read, over: self) : .waits
+  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+    state.withLock { $0.readsAtOnce } ? run(read, over: self) : .waits { self.send(read, to: self) }
   }
-
-  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { send(read, to: self) }
 
   func send(_ read: LeaderRead, to view: MemoryDataPlane) -> LeaderOutcome {
     guard state.withLock({ $0.hasLeaders || $0.readsAtOnce }) else { return .declined }
@@ -47,12 +45,10 @@ extension MemoryDataPlane {
 }
 
 extension MemoryTransaction {
-  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome {
-    plane.state.withLock { $0.readsAtOnce } && mayUseLeader ? plane.run(read, over: view) : .waits
-  }
-
   func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
-    mayUseLeader ? plane.send(read, to: view) : .declined
+    guard mayUseLeader else { return .declined }
+    if plane.state.withLock({ $0.readsAtOnce }) { return plane.run(read, over: view) }
+    return .waits { self.plane.send(read, to: self.view) }
   }
 
   private var mayUseLeader: Bool { options.readTime == nil && !changesSchema }

@@ -105,12 +105,12 @@ final class TranscriptSink: ResultSink {
     if let context = error.context { add("CONTEXT: \(context)") }
   }
 
-  func columns(_ columns: [ResultColumn]) async throws(SQLError) {
+  func columns(_ columns: [ResultColumn]) {
     // Only the catalog knows the name of a composite type.
     let types = columns.map { TypeCatalog.format($0.type.composite == nil ? $0.type : SQLType($0.type.kind)) }
     add(zip(columns, types).map { "\($0.name):\($1)" }.joined(separator: "|"))
   }
-  func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) async throws(SQLError) {
+  func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) -> Int {
     rowCount.withLock { $0 += rows.count }
     for row in rows {
       add(
@@ -118,9 +118,10 @@ final class TranscriptSink: ResultSink {
           value.isNull ? "∅" : TextFormat.text(value, as: column.type, settings: settings)
         }.joined(separator: "|"))
     }
+    return rows.count
   }
-  func complete(tag: String) async throws(SQLError) { add(tag) }
-  func emptyQuery() async throws(SQLError) { add("(empty)") }
+  func complete(tag: String) { add(tag) }
+  func emptyQuery() { add("(empty)") }
   func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError) {
     add(notice, severity: severity.rawValue)
   }

@@ -92,7 +92,7 @@ final class TabletChange: @unchecked Sendable {
 
   private func runAtLeader(_ step: WritePlan.Step, _ output: WriteOutput) async throws(SQLError) -> Bool {
     guard plan.fits(executor.transaction), case .send(let write) = step,
-      let result = try await executor.runAtLeader(write, on: table)
+      let result = try await executor.result(atLeader: write, on: table)
     else { return false }
     if let scan = plan.scan { executor.count(scan) }
     try await output.append(result)

@@ -20,20 +20,22 @@ package struct DeclinedWrite: Sendable {
 
 extension Executor {
   /// The rule that makes one request of a statement whose rows have no index entries or foreign keys to follow them.
-  /// - Returns: nil, with nothing done, where the statement takes several steps.
-  package func runAtLeader(_ write: LeaderWrite, on table: TableDescriptor) async throws(SQLError) -> MutationResult? {
+  package func runAtLeader(_ write: LeaderWrite, on table: TableDescriptor) -> LeaderWrite.Outcome {
+    let catalog = catalog
     guard settings.optimizes, version(of: table.id, planned: table.version) == table.version,
       write.standsAlone(in: catalog)
-    else { return nil }
+    else { return .declined }
     limits.spillSources?.add(table.allKeys, in: catalog)
-    let result =
-      if let transaction { try await transaction.run(write, deadline: deadline) } else {
-        try await dataPlane.run(write, deadline: deadline)
-      }
-    if result != nil, let counters {
-      counters.countWrite()
-      counters.hasWholeWrite.store(true, ordering: .relaxed)
-    }
+    if let transaction { return transaction.run(write, deadline: deadline) }
+    return .waits { [dataPlane, deadline] () throws(SQLError) in try await dataPlane.run(write, deadline: deadline) }
+  }
+
+  /// The same for an operator.
+  /// - Returns: nil, with nothing done, where the statement takes several steps.
+  func result(atLeader write: LeaderWrite, on table: TableDescriptor) async throws(SQLError) -> MutationResult? {
+    guard let result = try await runAtLeader(write, on: table).awaitResult() else { return nil }
+    counters?.countWrite()
+    counters?.hasWholeWrite.store(true, ordering: .relaxed)
     return result
   }
 }

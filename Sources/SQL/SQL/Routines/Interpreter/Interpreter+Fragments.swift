@@ -83,7 +83,7 @@ extension Interpreter {
         variables.tables.append((name, values.count))
         values.append(TypedValue(frame.values[variable], frame.declarations[variable].type))
       }
-      let script = if let long = try await session.scriptIfLong(sql) { long } else { try SQLParser.parse(sql) }
+      let script = try await session.script(ofAnyLength: sql)
       return script.statements.map { parsed in
         let statement = CachedStatement(parsed, text: sql, given: values.map(\.type))
         statement.arguments = variables

@@ -1,0 +1,157 @@
+import Executor
+import Plan
+import SessionState
+import Values
+
+/// Starts a portal's statement and sends its rows, for an Execute or for one statement of a simple query.
+final class PortalRun {
+  let portal: Portal
+  private(set) var outcome = ExecuteOutcome.suspended
+  private let sink: any ResultSink
+  private let rowsMax: Int
+  /// A statement of a simple query also sends its columns and its tag, and the last one commits.
+  private let isOfQuery: Bool
+  private var owesColumns = false
+  private var unsent: ArraySlice<Row> = []
+  private var takenCount = 0
+
+  init(executing portal: Portal, rowsMax: Int, sink: any ResultSink) {
+    self.portal = portal
+    self.rowsMax = rowsMax
+    self.sink = sink
+    isOfQuery = false
+  }
+
+  init(ofQuery portal: Portal, sink: any ResultSink) {
+    self.portal = portal
+    self.sink = sink
+    rowsMax = .max
+    isOfQuery = true
+  }
+
+  /// The rows that the statement has returned or changed.
+  var rowCount: Int { if case .complete(let tag) = outcome { CommandTag.count(in: tag) } else { takenCount } }
+
+  func begin(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    if let rows = portal.rows {
+      try session.requireNotFailed(portal.statement)
+      return try beginSending(rows, session)
+    }
+    portal.isStarted = true
+    guard session.mustWait(toPlan: portal.statement) else { return try start(as: nil, session) }
+    try session.requireNotFailed(portal.statement)
+    return Wait { () throws(SQLError) in
+      try self.start(as: try await session.awaitPlan(of: self.portal.statement), session)
+    }
+  }
+
+  // MARK: The statement
+
+  private func start(as long: StatementPlan?, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    let execution = try session.begin(portal.statement, as: long, parameters: portal.parameters)
+    guard !isOfQuery, portal.sentText != nil, !session.mayUseLiftedPlans || !session.isCurrent(portal.statement) else {
+      return try run(execution, session)
+    }
+    return Wait { () throws(SQLError) in
+      try self.run(try await SessionTexts.replanned(execution, of: self.portal, in: session), session)
+    }
+  }
+
+  private func run(_ execution: Execution, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    let run = StatementRun(execution, sink: sink)
+    guard let wait = run.begin(session) else { return try take(run.result, of: execution, session) }
+    return Wait { () throws(SQLError) in
+      try self.take(try await run.finish(after: wait, session), of: execution, session)
+    }
+  }
+
+  private func take(_ result: StatementResult, of execution: Execution, _ session: isolated SQLSession)
+    throws(SQLError) -> Wait?
+  {
+    switch result {
+    case .command(let tag):
+      portal.isDone = true
+      return complete(tag, session)
+    case .rows(let cursor, let columns, let tagName, let count):
+      // Rows that are all there need no snapshot, and no other statement can come between those of a simple query.
+      let reader = isOfQuery || cursor is ListedRows ? nil : session.transaction?.data
+      let rows = PortalRows(
+        cursor: cursor, tagName: tagName, count: count, limits: execution.executor.limits, in: reader)
+      portal.rows = rows
+      portal.readsInSteps = execution.statement.readsInSteps
+      if isOfQuery || portal.columns == nil { portal.columns = columns }
+      owesColumns = isOfQuery
+      return try beginSending(rows, session)
+    }
+  }
+
+  // MARK: Its rows
+
+  private func beginSending(_ rows: PortalRows, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    guard rows.tagName == .fetch, rowsMax > 0, rowsMax < .max else { return try send(rows, session) }
+    // FETCH moves its cursor all the way, however few of its rows the client asks for.
+    return Wait { () throws(SQLError) in
+      try await rows.keepAll()
+      return try self.send(rows, session)
+    }
+  }
+
+  private func send(_ rows: PortalRows, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
+    while true {
+      if !unsent.isEmpty {
+        unsent = unsent.dropFirst(
+          try sink.rows(unsent, columns: portal.columns ?? [], settings: session.formatSettings))
+      }
+      guard unsent.isEmpty else {
+        return Wait { () throws(SQLError) in
+          try await self.sink.drain()
+          return try self.send(rows, session)
+        }
+      }
+      if takenCount == rowsMax { return nil }
+      guard let batch = portal.takeListed(rowsMax - takenCount) else {
+        return Wait { () throws(SQLError) in
+          let hasMore = self.accept(try await self.portal.take(self.rowsMax - self.takenCount) ?? [])
+          return hasMore ? try self.send(rows, session) : self.complete(rows, session)
+        }
+      }
+      guard accept(batch) else { return complete(rows, session) }
+    }
+  }
+
+  /// The columns follow the first fetch, so a query that fails there has no result.
+  /// - Returns: false at the end of the rows.
+  private func accept(_ batch: [Row]) -> Bool {
+    if exchange(&owesColumns, with: false), let columns = portal.columns { sink.columns(columns) }
+    unsent = batch[...]
+    takenCount += batch.count
+    return !batch.isEmpty
+  }
+
+  // MARK: Its end
+
+  private func complete(_ rows: PortalRows, _ session: isolated SQLSession) -> Wait? {
+    let count = rows.takenCount == takenCount ? rows.count ?? takenCount : takenCount
+    if isOfQuery { portal.rows = nil }
+    return complete(rows.tagName.tag(count: count), session)
+  }
+
+  private func complete(_ tag: String, _ session: isolated SQLSession) -> Wait? {
+    outcome = .complete(tag: tag)
+    guard isOfQuery else { return nil }
+    guard session.place.isLast, let commit = session.commitImplicitTransaction() else { return send(tag) }
+    return Wait { () throws(SQLError) in
+      try await commit.finish()
+      return self.send(tag)
+    }
+  }
+
+  private func send(_ tag: String) -> Wait? {
+    sink.complete(tag: tag)
+    guard sink.isFull else { return nil }
+    return Wait { () throws(SQLError) in
+      try await self.sink.drain()
+      return nil
+    }
+  }
+}
