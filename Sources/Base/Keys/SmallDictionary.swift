@@ -5,7 +5,8 @@
 public struct SmallDictionary<Key: Hashable, Value> {
   public typealias Element = (key: Key, value: Value)
 
-  /// One of the two is empty.
+  /// With up to `fewMax` entries: the first one, which needs no allocation, and the others. Beyond that, `many` has all.
+  @usableFromInline var head: Element?
   @usableFromInline var few: [Element] = []
   @usableFromInline var many = [Key: Value]()
 
@@ -13,11 +14,14 @@ public struct SmallDictionary<Key: Hashable, Value> {
 
   @inlinable public init() {}
 
-  @inlinable public var count: Int { few.count + many.count }
-  @inlinable public var isEmpty: Bool { few.isEmpty && many.isEmpty }
+  @inlinable public var count: Int { head == nil ? many.count : 1 + few.count }
+  @inlinable public var isEmpty: Bool { head == nil && many.isEmpty }
 
   @inlinable public subscript(key: Key) -> Value? {
-    get { many.isEmpty ? place(of: key).map { few[$0].value } : many[key] }
+    get {
+      guard let head else { return many.isEmpty ? nil : many[key] }
+      return head.key == key ? head.value : place(of: key).map { few[$0].value }
+    }
     set {
       if let newValue { updateValue(newValue, forKey: key) } else { removeValue(forKey: key) }
     }
@@ -33,18 +37,24 @@ public struct SmallDictionary<Key: Hashable, Value> {
   /// Changes a value in its place. A subscript's accessor would allocate a frame for that.
   @inlinable @inline(__always)
   public mutating func change(_ key: Key, default missing: @autoclosure () -> Value, _ body: (inout Value) -> Void) {
-    var place = place(of: key)
-    if place == nil, many.isEmpty {
-      add(missing(), for: key)
-      place = few.indices.last
+    guard many.isEmpty else { return body(&many[key, default: missing()]) }
+    if head?.key == key, var entry = head.take() {
+      body(&entry.value)
+      head = entry
+    } else if let place = place(of: key) {
+      body(&few[place].value)
+    } else {
+      var value = missing()
+      body(&value)
+      add(value, for: key)
     }
-    if let place { body(&few[place].value) } else { body(&many[key, default: missing()]) }
   }
 
   /// - Returns: the value that the key had.
   @discardableResult @inlinable
   public mutating func updateValue(_ value: Value, forKey key: Key) -> Value? {
     guard many.isEmpty else { return many.updateValue(value, forKey: key) }
+    if head?.key == key { return exchange(&head, with: (key, value))?.value }
     if let place = place(of: key) { return exchange(&few[place].value, with: value) }
     add(value, for: key)
     return nil
@@ -53,15 +63,19 @@ public struct SmallDictionary<Key: Hashable, Value> {
   @discardableResult @inlinable
   public mutating func removeValue(forKey key: Key) -> Value? {
     guard many.isEmpty else { return many.removeValue(forKey: key) }
+    if head?.key == key { return exchange(&head, with: few.popLast())?.value }
     guard let place = place(of: key) else { return nil }
     few.swapAt(place, few.count - 1)
     return few.removeLast().value
   }
 
   @inlinable public mutating func removeAll(where isRemoved: (Element) -> Bool) {
-    if many.isEmpty { few.removeAll(where: isRemoved) } else { many = many.filter { !isRemoved($0) } }
+    guard many.isEmpty else { return many = many.filter { !isRemoved($0) } }
+    if !few.isEmpty { few.removeAll(where: isRemoved) }
+    if head.map(isRemoved) == true { head = few.popLast() }
   }
 
+  /// In `few`.
   @inlinable func place(of key: Key) -> Int? {
     let entries = few.span
     for place in entries.indices where entries[place].key == key { return place }
@@ -70,31 +84,34 @@ public struct SmallDictionary<Key: Hashable, Value> {
 
   /// - Precondition: the key has no value.
   @inlinable mutating func add(_ value: Value, for key: Key) {
-    if few.count == Self.fewMax {
+    if isEmpty { return head = (key, value) }
+    if few.count == Self.fewMax - 1, let entry = head.take() {
       many.reserveCapacity(2 * Self.fewMax)
+      many[entry.key] = entry.value
       for entry in exchange(&few, with: []) { many[entry.key] = entry.value }
     }
     guard many.isEmpty else { return many[key] = value }
-    if few.capacity == 0 { few.reserveCapacity(Self.fewMax) }
+    if few.capacity == 0 { few.reserveCapacity(Self.fewMax - 1) }
     few.append((key, value))
   }
 }
 
 extension SmallDictionary: Sequence {
   public struct Iterator: IteratorProtocol {
+    @usableFromInline var head: (key: Key, value: Value)?
     @usableFromInline var few: IndexingIterator<[(key: Key, value: Value)]>
     @usableFromInline var many: Dictionary<Key, Value>.Iterator?
 
     @inlinable init(_ dictionary: SmallDictionary) {
+      head = dictionary.head
       few = dictionary.few.makeIterator()
       many = dictionary.many.isEmpty ? nil : dictionary.many.makeIterator()
     }
 
-    @inlinable public mutating func next() -> (key: Key, value: Value)? { few.next() ?? many?.next() }
+    @inlinable public mutating func next() -> (key: Key, value: Value)? { head.take() ?? few.next() ?? many?.next() }
   }
 
   @inlinable public func makeIterator() -> Iterator { Iterator(self) }
-
   @inlinable public var underestimatedCount: Int { count }
 }
 

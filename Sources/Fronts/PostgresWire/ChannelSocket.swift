@@ -5,10 +5,13 @@ import SQL
 import Security
 
 /// A NIO channel as a connection sees it.
-final class ChannelSocket: ClientSocket {
+final class ChannelSocket: ClientSocket, @unchecked Sendable {
+  // `@unchecked`: only the channel's loop uses it.
+
   private let channel: any Channel
   private let writer: SocketWriter
   let peer: ClientAddress
+  private var polled = ByteBuffer()
   private static let polledBytes = 1_024
 
   init(_ channel: any Channel) {
@@ -23,13 +26,13 @@ final class ChannelSocket: ClientSocket {
 
   func poll(until deadline: NIODeadline, takes: Bool) -> ByteBuffer? {
     guard let descriptor = writer.descriptor, channel.isActive else { return nil }
-    var bytes = ByteBuffer()
+    polled.clear()
     repeat {
-      let count = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.polledBytes) {
+      let count = polled.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.polledBytes) {
         // The channel meets the end of the stream by itself.
         max(0, recv(descriptor, $0.baseAddress, $0.count, CInt(takes ? MSG_DONTWAIT : MSG_DONTWAIT | MSG_PEEK)))
       }
-      if count > 0 { return bytes }
+      if count > 0 { return polled }
       // The client may be waiting for this core.
       sched_yield()
     } while NIODeadline.now() < deadline

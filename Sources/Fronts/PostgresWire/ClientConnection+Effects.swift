@@ -7,8 +7,9 @@ import Values
 // Carrying out what the machine decided, and asking the session.
 
 extension ClientConnection {
-  /// Carries out `effects` in order, with what follows from the session's replies.
-  /// - Returns: false where it stops at a login, or at a request that the session has yet to end.
+  /// Carries out `effects` in order.
+  /// - Returns: false where it stops at a login.
+  @discardableResult
   func carryOutEffects() -> Bool {
     while nextEffect < effects.count {
       nextEffect += 1
@@ -24,11 +25,6 @@ extension ClientConnection {
       case .authenticate(let request):
         login = request
         return false
-      case .query(let sql): guard ask(.query(sql)) else { return false }
-      case .request(let request):
-        let syncFollows = if case .execute = request { decoder.isSyncNext } else { false }
-        guard ask(.extended(request, syncFollows: syncFollows)) else { return false }
-      case .sync: guard ask(.sync) else { return false }
       case .ready: if let session { report(session.readiness()) }
       case .copyBytes, .copyEnd, .copyFail: break  // only while a statement pulls them: see `copyData`
       }
@@ -45,7 +41,7 @@ extension ClientConnection {
       case .send(let message): send(message)
       case .flush: flush()
       case .close: close()
-      case .sendByte, .startTLS, .cancel, .authenticate, .query, .request, .sync, .ready, .copyBytes, .copyEnd,
+      case .sendByte, .startTLS, .cancel, .authenticate, .ready, .copyBytes, .copyEnd,
         .copyFail:
         preconditionFailure("\(effect) outside the main loop")
       }
@@ -61,26 +57,44 @@ extension ClientConnection {
     socket.close()
   }
 
-  /// - Returns: false where `resume(with:)` will get the end of the request.
-  private func ask(_ request: SessionRequest) -> Bool {
-    guard let session, let requester else { return true }
+  /// Where the session has to wait, `asked` stays set until `resume(with:)`.
+  func ask(_ request: SessionRequest) {
+    guard let session, let requester else { return }
     asked = if case .sync = request { .sync } else { .other }
-    guard let reply = session.begin(request, for: requester) else { return false }
+    guard let reply = session.begin(request, for: requester) else { return }
     asked = nil
-    machine.finished(reply, effects: &effects)
-    return true
+    send(reply, of: session)
   }
 
   /// The end of a request that has waited or failed.
   func resume(with result: Result<SessionReply, SQLError>) {
-    guard let request = asked.take() else { preconditionFailure("the session ends a request that was not made") }
+    guard let request = asked.take(), let session else {
+      preconditionFailure("the session ends a request that was not made")
+    }
     switch result {
-    case .success(let reply): machine.finished(reply, effects: &effects)
+    case .success(let reply): send(reply, of: session)
     case .failure(let error) where request == .sync: machine.syncFailed(error, effects: &effects)
     case .failure(let error): machine.failed(error, effects: &effects)
     }
     serveMessages()
     sendAnswers()
+  }
+
+  private func send(_ reply: SessionReply, of session: any Session) {
+    guard machine.finished(reply) else { return }
+    switch reply {
+    case .query, .sync: report(session.readiness())
+    case .parse: send(.parseComplete)
+    case .bind: send(.bindComplete)
+    case .close: send(.closeComplete)
+    case .describeStatement(let description):
+      send(.parameterDescription(description.parameterTypes))
+      send(description.columns.map { .rowDescription($0) } ?? .noData)
+    case .describePortal(let columns): send(columns.map { .rowDescription($0) } ?? .noData)
+    case .execute(.complete(let tag)): send(.commandComplete(tag: tag))
+    case .execute(.suspended): send(.portalSuspended)
+    case .execute(.empty): send(.emptyQueryResponse)
+    }
   }
 
   private func report(_ readiness: SessionReadiness) {

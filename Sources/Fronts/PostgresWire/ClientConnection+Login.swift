@@ -115,14 +115,12 @@ extension ClientConnection {
       }
       services.cancelKeys.attach(session, to: key)
       var client = SessionClient(address: socket.peer.host.isEmpty ? nil : socket.peer.host) {
-        [weak self, loop] error in
-        guard let self else { return }
+        [loop] error in
         loop.execute { self.assumeIsolated { $0.end(error, urgently: true) } }
       }
       client.port = socket.peerPort
       client.tls = tls.map { ($0.facts.version, $0.facts.cipher) }
-      client.hear = { [weak self, loop] message in
-        guard let self else { return }
+      client.hear = { [loop] message in
         // What a client has said itself it hears before the end of its statement.
         if loop.isCurrent { return self.assumeIsolated { $0.hear(message) } }
         loop.execute { self.assumeIsolated { $0.hear(message) } }

@@ -15,21 +15,23 @@ extension ClientConnection: ResultSink {
   package nonisolated func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings)
     throws(SQLError) -> Int
   {
-    try onOwnLoop(with: (rows, columns, settings)) { connection, given in
-      Result { () throws(SQLError) in try connection.write(given.0, columns: given.1, settings: given.2) }
-    }.get()
+    try onOwnLoop(with: (rows, columns, settings)) { $0.write($1.0, columns: $1.1, settings: $1.2) }.get()
   }
 
-  private func write(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) throws(SQLError) -> Int
-  {
+  private func write(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) -> Result<
+    Int, SQLError
+  > {
+    let bytesMax = isOver ? 0 : services.settings.flushBytes
     var count = 0
-    for row in rows {
-      if mustDrain { break }
-      try rowWriter.write(row, columns: columns, settings: settings, into: &out)
+    defer { counters.rowsSent &+= count }
+    let all = rows.span
+    while count < all.count, out.readableBytes < bytesMax {
+      do { try rowWriter.write(all[count], columns: columns, settings: settings, into: &out) } catch {
+        return .failure(error)
+      }
       count += 1
     }
-    counters.rowsSent &+= count
-    return count
+    return .success(count)
   }
 
   package nonisolated func complete(tag: String) { onOwnLoop(with: tag) { $0.send(.commandComplete(tag: $1)) } }
@@ -74,7 +76,7 @@ extension ClientConnection: ResultSink {
         case .copyBytes(let bytes): return bytes
         case .copyEnd: return nil
         case .copyFail(let error): throw error
-        case .send, .sendByte, .startTLS, .flush, .close, .cancel, .authenticate, .query, .request, .sync, .ready:
+        case .send, .sendByte, .startTLS, .flush, .close, .cancel, .authenticate, .ready:
           carryOutSending([effect])
         }
       }

@@ -95,8 +95,8 @@ package actor ClientConnection: LoopActor {
   package func run() async {
     if let refusal, !Rule.refusesAfterStartup.holds { end(refusal, urgently: true) }
     let patience = refusal == nil ? services.settings.authenticationNanoseconds : services.settings.refusalNanoseconds
-    let deadline = loop.schedule(after: patience) { [weak self] in
-      self?.assumeIsolated { $0.authenticationTimedOut() }
+    let deadline = loop.schedule(after: patience) {
+      self.assumeIsolated { $0.authenticationTimedOut() }
     }
     await serveStartup()
     deadline.cancel()
@@ -117,10 +117,15 @@ package actor ClientConnection: LoopActor {
 
   /// Deals with what has arrived, until the session has to wait or the client has to read.
   func serveMessages() {
-    while asked == nil, effects.isEmpty || carryOutEffects() {
+    while asked == nil {
+      if !effects.isEmpty { carryOutEffects() }
       guard !needsTask, let message = takeMessage() else { return }
-      idleTimer.take()?.cancel()
-      machine.received(message, effects: &effects)
+      if idleTimer != nil { idleTimer.take()?.cancel() }
+      switch message {
+      case .request(let request) where machine.begins(request): ask(request)
+      case .unreadable(.sync, _) where machine.isDiscarding: ask(.sync)
+      default: machine.received(message, effects: &effects)
+      }
     }
   }
 
@@ -133,8 +138,8 @@ package actor ClientConnection: LoopActor {
 
   /// Ends the connection if the next message takes longer.
   func limitIdleness(_ limit: IdleLimit) {
-    idleTimer = loop.schedule(after: limit.nanoseconds) { [weak self] in
-      self?.assumeIsolated { $0.end(limit.error, urgently: true) }
+    idleTimer = loop.schedule(after: limit.nanoseconds) {
+      self.assumeIsolated { $0.end(limit.error, urgently: true) }
     }
   }
 
@@ -448,8 +453,8 @@ extension ClientConnection {
   }
 
   func waitUntilWritable() async throws(SQLError) {
-    let deadline = loop.schedule(after: services.settings.writeNanoseconds) { [weak self] in
-      self?.assumeIsolated { $0.clientDoesNotRead() }
+    let deadline = loop.schedule(after: services.settings.writeNanoseconds) {
+      self.assumeIsolated { $0.clientDoesNotRead() }
     }
     while !isOver, !socket.isWritable {
       await withCheckedContinuation { writableWaiter = $0 }

@@ -3,7 +3,7 @@ import SQL
 
 /// The stream to one client, as a connection uses it, always on the connection's loop. What arrives goes the other way,
 /// through `ClientConnection.received`, `writabilityChanged` and `disconnected`.
-package protocol ClientSocket: Sendable {
+package protocol ClientSocket: AnyObject, Sendable {
   var peer: ClientAddress { get }
   /// Nil without TCP.
   var peerPort: UInt16? { get }

@@ -5,8 +5,7 @@ import Values
 /// The server's side of one connection as a value: what each message means in each state, and what is answered.
 ///
 /// No socket, no clock, no session. The shell feeds in what arrived and what the session said, and carries out the
-/// effects in order. At most one effect of a call is a question to the session; it stands last, and its answer comes
-/// back through `finished` or `failed`.
+/// effects in order. A message may instead become a request for the session, whose end comes back through `finished` or `failed`.
 package struct ConnectionMachine: Sendable {
   package enum Phase: Hashable, Sendable {
     /// Holds the encryption requests that were answered: each may come once.
@@ -47,10 +46,6 @@ package struct ConnectionMachine: Sendable {
     case cancel(CancelKey)
     /// Decide whether this client may come in; then `authenticated` or `refused`.
     indirect case authenticate(StartupRequest)
-    /// Ask the session. The answers are `finished` and `failed`.
-    case query(String)
-    case request(ExtendedRequest)
-    case sync
     /// Ask the session for its transaction status and send ReadyForQuery with it.
     case ready
     case copyBytes([UInt8])
@@ -157,6 +152,27 @@ extension ConnectionMachine {
 // MARK: - Messages
 
 extension ConnectionMachine {
+  /// - Returns: whether the shell has to pass the request to the session. If not, it calls `received`.
+  package mutating func begins(_ request: borrowing SessionRequest) -> Bool {
+    let isDiscarding: Bool
+    switch phase {
+    case .ready, .extended: isDiscarding = false
+    case .discarding: isDiscarding = true
+    default: return false
+    }
+    switch request {
+    case .sync: return true
+    case _ where isDiscarding: return false
+    case .query: phase = .simpleQuery
+    default: phase = .extended
+    }
+    return true
+  }
+
+  /// A Sync ends the skipping, also where its body cannot be read.
+  package var isDiscarding: Bool { phase == .discarding }
+
+  /// Any message but a request that `begins`.
   package mutating func received(_ message: FrontendMessage, effects: inout [Effect]) {
     switch phase {
     case .ready, .extended: receivedBetweenStatements(message, effects: &effects)
@@ -172,13 +188,7 @@ extension ConnectionMachine {
 
   private mutating func receivedBetweenStatements(_ message: FrontendMessage, effects: inout [Effect]) {
     switch message {
-    case .query(let sql):
-      phase = .simpleQuery
-      effects.append(.query(sql))
-    case .request(let request):
-      phase = .extended
-      effects.append(.request(request))
-    case .sync: effects.append(.sync)
+    case .request: preconditionFailure("a request has not begun")
     case .flush: effects.append(.flush)
     case .terminate:
       (phase, ending) = (.closed, .orderly)
@@ -200,12 +210,11 @@ extension ConnectionMachine {
 
   private mutating func receivedWhileDiscarding(_ message: FrontendMessage, effects: inout [Effect]) {
     switch message {
-    case .sync, .unreadable(.sync, _): effects.append(.sync)
     case .terminate:
       (phase, ending) = (.closed, .orderly)
       effects.append(.close)
     case .password: violated(.unexpected(.password), effects: &effects)
-    case .query, .request, .flush, .copyData, .copyDone, .copyFail, .functionCall, .unreadable: break
+    case .request, .flush, .copyData, .copyDone, .copyFail, .functionCall, .unreadable: break
     }
   }
 
@@ -222,11 +231,10 @@ extension ConnectionMachine {
     case .unreadable(.copyFail, let error):
       resume(cycle)
       effects.append(.copyFail(error))
-    case .flush, .sync:
+    case .flush, .request(.sync):
       // Ignored, so that a client may send them without knowing whether its statement is a COPY.
       break
     case .unreadable(let kind, _): violated(.unexpectedInCopy(kind), effects: &effects)
-    case .query: violated(.unexpectedInCopy(.query), effects: &effects)
     case .request(let request): violated(.unexpectedInCopy(request.kind), effects: &effects)
     case .functionCall: violated(.unexpectedInCopy(.functionCall), effects: &effects)
     case .password: violated(.unexpectedInCopy(.password), effects: &effects)
@@ -241,7 +249,7 @@ extension ConnectionMachine {
     case .terminate:
       phase = .closed
       effects.append(.close)
-    case .query, .request, .flush, .sync, .copyFail, .functionCall, .password, .unreadable:
+    case .request, .flush, .copyFail, .functionCall, .password, .unreadable:
       violated(WireViolation(SQLError(.protocolViolation, "invalid standby message type")), effects: &effects)
     }
   }
@@ -257,27 +265,15 @@ extension ConnectionMachine {
 // MARK: - The session's answers
 
 extension ConnectionMachine {
-  package mutating func finished(_ reply: SessionReply, effects: inout [Effect]) {
-    guard phase != .closed else { return }
+  /// - Returns: whether the client is to hear of the reply.
+  package mutating func finished(_ reply: SessionReply) -> Bool {
+    if case .closed = phase { return false }
     switch reply {
-    case .query:
-      phase = .ready
-      effects.append(.ready)
-    case .parse: effects.append(.send(.parseComplete))
-    case .bind: effects.append(.send(.bindComplete))
-    case .close: effects.append(.send(.closeComplete))
-    case .describeStatement(let description):
-      effects.append(.send(.parameterDescription(description.parameterTypes)))
-      effects.append(.send(description.columns.map { .rowDescription($0) } ?? .noData))
-    case .describePortal(let columns):
-      effects.append(.send(columns.map { .rowDescription($0) } ?? .noData))
-    case .execute(let outcome):
-      phase = .extended
-      effects.append(.send(BackendMessage(outcome)))
-    case .sync:
-      phase = .ready
-      effects.append(.ready)
+    case .query, .sync: phase = .ready
+    case .execute: phase = .extended
+    case .parse, .bind, .close, .describeStatement, .describePortal: break
     }
+    return true
   }
 
   package mutating func failed(_ error: SQLError, effects: inout [Effect]) {
@@ -342,16 +338,6 @@ extension ConnectionMachine {
   }
 }
 
-extension BackendMessage {
-  fileprivate init(_ outcome: ExecuteOutcome) {
-    switch outcome {
-    case .complete(let tag): self = .commandComplete(tag: tag)
-    case .suspended: self = .portalSuspended
-    case .empty: self = .emptyQueryResponse
-    }
-  }
-}
-
 extension WireViolation {
   fileprivate static func unexpected(_ kind: MessageKind) -> WireViolation {
     WireViolation(SQLError(.protocolViolation, "invalid frontend message type \(kind.rawValue)"))
@@ -364,14 +350,16 @@ extension WireViolation {
   }
 }
 
-extension ExtendedRequest {
+extension SessionRequest {
   fileprivate var kind: MessageKind {
     switch self {
     case .parse: .parse
     case .bind: .bind
-    case .describe: .describe
+    case .describeStatement, .describePortal: .describe
     case .execute: .execute
-    case .close: .close
+    case .closeStatement, .closePortal: .close
+    case .query: .query
+    case .sync: .sync
     }
   }
 }

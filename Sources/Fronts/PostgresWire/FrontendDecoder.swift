@@ -31,11 +31,7 @@ package struct FrontendDecoder: Sendable {
 
   package var bufferedBytes: Int { buffer.readableBytes }
 
-  /// Whether the next message is a Sync, as far as it has arrived.
-  package var isSyncNext: Bool {
-    copyBytesLeft == 0 && buffer.getInteger(at: buffer.readerIndex, as: UInt8.self) == MessageKind.sync.rawValue
-      && buffer.getInteger(at: buffer.readerIndex + 1, as: UInt32.self) == 4
-  }
+  private static let sync: [UInt8] = [MessageKind.sync.rawValue, 0, 0, 0, 4]
 
   package mutating func append(_ bytes: ByteBuffer) {
     if buffer.readableBytes == 0 {
@@ -83,15 +79,20 @@ package struct FrontendDecoder: Sendable {
     }
     if kind == .copyData { return try nextCopyData() }
     guard let length = try bodyLength(max: kind.isSmall ? Self.smallBodyBytesMax : messageBytesMax),
-      let body = readFrame(headerBytes: 5, bodyBytes: length)
+      buffer.readableBytes >= 5 + length
     else { return nil }
-    if kind == .sync, length == 0 { return .sync }
-    var reader = MessageReader(body, encoding: encoding)
-    do {
-      return try FrontendMessage(kind, reading: &reader)
-    } catch {
-      return .unreadable(kind, error)
+    let message = buffer.withUnsafeReadableBytes { bytes in
+      var reader = MessageReader(UnsafeRawBufferPointer(rebasing: bytes[5..<5 + length]), encoding: encoding)
+      do throws(SQLError) {
+        return try FrontendMessage(
+          kind, reading: &reader, syncFollows: kind == .execute && bytes[(5 + length)...].starts(with: Self.sync))
+      } catch {
+        return FrontendMessage.unreadable(kind, error)
+      }
     }
+    buffer.moveReaderIndex(forwardBy: 5 + length)
+    releaseIfEmpty()
+    return message
   }
 
   /// The length of the body behind the header that starts here, or nil where the header is not complete.
@@ -150,17 +151,17 @@ package struct FrontendDecoder: Sendable {
 }
 
 extension FrontendMessage {
-  fileprivate init(_ kind: MessageKind, reading reader: inout MessageReader) throws(SQLError) {
+  fileprivate init(_ kind: MessageKind, reading reader: inout MessageReader, syncFollows: Bool) throws(SQLError) {
     switch kind {
-    case .query: self = .query(try reader.string())
+    case .query: self = .request(.query(try reader.string()))
     case .parse: self = .request(try .parse(reading: &reader))
     case .bind: self = .request(.bind(try BindRequest(reading: &reader)))
-    case .describe: self = .request(.describe(try .init(reading: &reader)))
-    case .close: self = .request(.close(try .init(reading: &reader)))
+    case .describe, .close: self = .request(try .naming(kind, reading: &reader))
     case .execute:
       let portal = try reader.string()
-      self = .request(.execute(portal: portal, maxRows: max(0, Int(try reader.integer(as: Int32.self)))))
-    case .sync: self = .sync
+      let maxRows = max(0, Int(try reader.integer(as: Int32.self)))
+      self = .request(.execute(portal: portal, maxRows: maxRows, syncFollows: syncFollows))
+    case .sync: self = .request(.sync)
     case .flush: self = .flush
     case .terminate: self = .terminate
     case .copyDone: self = .copyDone
@@ -180,8 +181,8 @@ extension FrontendMessage {
   }
 }
 
-extension ExtendedRequest {
-  fileprivate static func parse(reading reader: inout MessageReader) throws(SQLError) -> ExtendedRequest {
+extension SessionRequest {
+  fileprivate static func parse(reading reader: inout MessageReader) throws(SQLError) -> SessionRequest {
     let name = try reader.string()
     let sql = try reader.string()
     let count = try reader.count()
@@ -191,16 +192,17 @@ extension ExtendedRequest {
     for _ in 0..<count { types.append(try reader.integer()) }
     return .parse(name: name, sql: sql, parameterTypes: types)
   }
-}
 
-extension ExtendedRequest.Target {
-  fileprivate init(reading reader: inout MessageReader) throws(SQLError) {
-    let kind = try reader.integer(as: UInt8.self)
+  /// Describe or Close.
+  fileprivate static func naming(_ kind: MessageKind, reading reader: inout MessageReader) throws(SQLError)
+    -> SessionRequest
+  {
+    let subtype = try reader.integer(as: UInt8.self)
     let name = try reader.string()
-    switch kind {
-    case UInt8(ascii: "S"): self = .statement(name)
-    case UInt8(ascii: "P"): self = .portal(name)
-    default: throw SQLError(.protocolViolation, "invalid message subtype \(kind)")
+    switch subtype {
+    case UInt8(ascii: "S"): return kind == .close ? .closeStatement(name) : .describeStatement(name)
+    case UInt8(ascii: "P"): return kind == .close ? .closePortal(name) : .describePortal(name)
+    default: throw SQLError(.protocolViolation, "invalid message subtype \(subtype)")
     }
   }
 }

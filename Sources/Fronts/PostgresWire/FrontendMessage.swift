@@ -4,9 +4,7 @@ import Values
 
 /// A message of a client whose startup is over (PostgreSQL manual, 55.7 "Message Formats").
 package enum FrontendMessage: Hashable, Sendable {
-  case query(String)
-  case request(ExtendedRequest)
-  case sync
+  case request(SessionRequest)
   case flush
   case terminate
   /// Bytes of one CopyData message, of several in a row, or of a part of one: COPY does not look at their bounds.

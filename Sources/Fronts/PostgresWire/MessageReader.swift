@@ -1,60 +1,51 @@
 import Encodings
-import NIOCore
 import SessionState
 import Values
 
 /// Reads the body of one message. Every read is checked against the end of the body; nothing traps.
 struct MessageReader {
-  private var body: ByteBuffer
+  /// The bytes that are left. They stay valid only while the reader's buffer lends them.
+  private var body: UnsafeRawBufferPointer
   private let encoding: ClientEncoding
 
-  /// - Parameter body: exactly the bytes of the body.
-  init(_ body: ByteBuffer, encoding: ClientEncoding = .utf8) {
+  init(_ body: UnsafeRawBufferPointer, encoding: ClientEncoding = .utf8) {
     self.body = body
     self.encoding = encoding
   }
 
-  var bytesLeft: Int { body.readableBytes }
+  var bytesLeft: Int { body.count }
 
-  mutating func integer<T: FixedWidthInteger>(as type: T.Type = T.self) throws(SQLError) -> T {
-    guard let value = body.readInteger(as: type) else { throw Self.tooShort }
-    return value
+  mutating func integer<T: FixedWidthInteger & BitwiseCopyable>(as type: T.Type = T.self) throws(SQLError) -> T {
+    T(bigEndian: try take(MemoryLayout<T>.size).loadUnaligned(as: type))
   }
 
-  mutating func bytes(_ count: Int) throws(SQLError) -> [UInt8] {
-    guard let bytes = body.readBytes(length: count) else { throw Self.tooShort }
-    return bytes
+  mutating func bytes(_ count: Int) throws(SQLError) -> [UInt8] { Array(try take(count)) }
+
+  /// A copy of the bytes that are left.
+  var rest: [UInt8] { Array(body) }
+
+  mutating func skip(_ count: Int) throws(SQLError) { _ = try take(count) }
+
+  private mutating func take(_ count: Int) throws(SQLError) -> UnsafeRawBufferPointer {
+    guard count >= 0, count <= body.count else { throw Self.tooShort }
+    defer { body = UnsafeRawBufferPointer(rebasing: body[count...]) }
+    return UnsafeRawBufferPointer(rebasing: body[..<count])
   }
 
-  /// A copy of what is left; nothing is read.
-  var rest: [UInt8] { Array(buffer: body) }
-
-  mutating func skip(_ count: Int) throws(SQLError) {
-    guard count <= body.readableBytes else { throw Self.tooShort }
-    body.moveReaderIndex(forwardBy: count)
-  }
-
-  /// A string that ends at a NUL.
-  /// - Throws: 22021 or 22P05 where it is not in the client's encoding, after moving behind it.
+  /// A string up to its NUL, in the client's encoding.
   mutating func string() throws(SQLError) -> String {
-    let (length, text) = try Self.firstString(of: body.readableBytesUInt8Span)
-    defer { body.moveReaderIndex(forwardBy: length + 1) }
-    if let text, !encoding.converts { return text }
-    return try encoding.text(Array(body.readableBytesView.prefix(length))[...])
+    guard let length = body.firstIndex(of: 0) else { throw Self.unterminated }
+    let bytes = UnsafeRawBufferPointer(rebasing: try take(length + 1)[..<length]).assumingMemoryBound(to: UInt8.self)
+    if length == 0 { return "" }
+    if !encoding.converts, let text = Self.text(of: bytes.span) { return text }
+    return try encoding.text(Array(bytes)[...])
   }
 
-  /// Up to a NUL. No text where it is not UTF-8.
-  private static func firstString(of bytes: Span<UInt8>) throws(SQLError) -> (length: Int, text: String?) {
-    var length = 0
-    while length < bytes.count, bytes[length] != 0 { length += 1 }
-    guard length < bytes.count else { throw unterminated }
-    if length == 0 { return (0, "") }
-    var text: String?
-    do { text = String(copying: try UTF8Span(validating: bytes.extracting(..<length))) } catch {}
-    return (length, text)
+  /// Nil for bytes that are no UTF-8.
+  private static func text(of bytes: Span<UInt8>) -> String? {
+    do { return String(copying: try UTF8Span(validating: bytes)) } catch { return nil }
   }
 
-  /// A count of 16 bits without sign, as PostgreSQL's clients send up to 65,535 parameters.
   mutating func count() throws(SQLError) -> Int { Int(try integer(as: UInt16.self)) }
 
   mutating func formats() throws(SQLError) -> [DataFormat] {

@@ -57,7 +57,9 @@ package struct StartupRequest: Hashable, Sendable {
     }
     let parameters: [Setting]
     do {
-      parameters = try Self.readParameters(packet)
+      parameters = try packet.withUnsafeReadableBytes { bytes in
+        Result { () throws(SQLError) in try Self.readParameters(bytes) }
+      }.get()
     } catch {
       throw WireViolation(error)
     }
@@ -68,7 +70,7 @@ package struct StartupRequest: Hashable, Sendable {
     }
   }
 
-  private static func readParameters(_ packet: ByteBuffer) throws(SQLError) -> [Setting] {
+  private static func readParameters(_ packet: UnsafeRawBufferPointer) throws(SQLError) -> [Setting] {
     let layout = SQLError(
       .protocolViolation, "invalid startup packet layout: expected terminator as last byte")
     var reader = MessageReader(packet)

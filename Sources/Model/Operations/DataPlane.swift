@@ -9,7 +9,7 @@ import Values
 ///
 /// Every call may throw `SQLError`: with 40003 where the outcome cannot be known, 57014 when the statement was cancelled
 /// or its deadline passed before anything was written.
-package protocol DataPlane: Sendable {
+package protocol DataPlane: AnyObject, Sendable {
   /// The newest catalog that this node knows; never waits.
   var catalog: CatalogSnapshot { get }
 

@@ -11,7 +11,6 @@ final class ExecutionState: @unchecked Sendable {
     let session: Executor.Session
     var limits: ExecutionLimits
     var sequenceValues: SequenceValues
-    var transaction: (any Transaction)?
     var counters: ExecutionCounters?
     var commonRows: CommonRows
     var ownStatistics: OwnStatistics?
@@ -48,11 +47,6 @@ extension Executor {
   var sequenceValues: SequenceValues {
     get { state.parts.sequenceValues }
     set { ownState().parts.sequenceValues = newValue }
-  }
-  /// What reads and writes belong to; nil where each is a transaction of its own.
-  package var transaction: (any Transaction)? {
-    get { state.parts.transaction }
-    set { ownState().parts.transaction = newValue }
   }
   package var counters: ExecutionCounters? {
     get { state.parts.counters }

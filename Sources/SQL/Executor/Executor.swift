@@ -49,7 +49,9 @@ package struct Executor: Sendable {
 
   var state: ExecutionState
   package var evaluation: EvaluationContext
-  package let deadline: Deadline?
+  /// What reads and writes belong to; nil where each is a transaction of its own.
+  package var transaction: (any Transaction)?
+  package var deadline: Deadline?
   /// The role that the functions of defaults and checks run as, where that is not the session's.
   package var roleOfStoredCalls: RoleID?
   /// The scan whose reads these are, for the counters.
@@ -66,9 +68,10 @@ package struct Executor: Sendable {
   ) {
     self.evaluation = evaluation
     self.deadline = deadline
+    self.transaction = transaction
     state = ExecutionState(
       .init(
-        session: session, limits: limits, sequenceValues: sequenceValues, transaction: transaction, counters: counters,
+        session: session, limits: limits, sequenceValues: sequenceValues, counters: counters,
         commonRows: commonRows))
   }
 

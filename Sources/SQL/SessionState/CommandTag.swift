@@ -10,8 +10,15 @@ package enum CommandTag {
     return tag.withUTF8 { bytes in bytes.reduce(0) { (48...57).contains($1) ? $0 &* 10 &+ Int($1 - 48) : 0 } }
   }
 
+  /// Whether its tag ends with a number of rows.
+  package var isCounted: Bool { self != .show && self != .call && self != .explain }
+
   package func tag(count: Int) -> String {
     switch self {
+    // Formatting a number costs a short statement a hundredth of its time.
+    case .select where count == 1: "SELECT 1"
+    case .insert where count == 1: "INSERT 0 1"
+    case .update where count == 1: "UPDATE 1"
     case .select: "SELECT \(count)"
     case .insert: "INSERT 0 \(count)"
     case .update: "UPDATE \(count)"

@@ -168,7 +168,7 @@ actor FakeSession: Session {
   private func mayWait(_ request: SessionRequest) -> Bool {
     var sql = ""
     if case .query(let text) = request { sql = text }
-    if case .extended(.execute(let portal, _), _) = request { sql = portals[portal]?.sql ?? "" }
+    if case .execute(let portal, _, _) = request { sql = portals[portal]?.sql ?? "" }
     return sql.contains(/hang|copy|rows \d{3}/)
   }
 
@@ -177,22 +177,22 @@ actor FakeSession: Session {
     case .query(let sql):
       try await runQuery(sql, sink: sink)
       return .query
-    case .extended(.execute(let portal, let maxRows), let syncFollows):
+    case .execute(let portal, let maxRows, let syncFollows):
       return .execute(try await runPortal(portal: portal, maxRows: maxRows, syncFollows: syncFollows, sink: sink))
-    case .extended(.parse(let name, let sql, let types), _):
+    case .parse(let name, let sql, let types):
       try prepare(name: name, sql: sql, parameterTypes: types)
       return .parse
-    case .extended(.bind(let bind), _):
+    case .bind(let bind):
       try addPortal(
         portal: bind.portal, statement: bind.statement, parameters: bind.parameters,
         parameterFormats: bind.parameterFormats, resultFormats: bind.resultFormats)
       return .bind
-    case .extended(.describe(.statement(let name)), _): return .describeStatement(try description(of: name))
-    case .extended(.describe(.portal(let name)), _): return .describePortal(try columns(ofPortal: name))
-    case .extended(.close(.statement(let name)), _):
+    case .describeStatement(let name): return .describeStatement(try description(of: name))
+    case .describePortal(let name): return .describePortal(try columns(ofPortal: name))
+    case .closeStatement(let name):
       statements[name] = nil
       return .close
-    case .extended(.close(.portal(let name)), _):
+    case .closePortal(let name):
       portals[name] = nil
       return .close
     case .sync:

@@ -120,7 +120,7 @@ import Values
     let (isImmediate, result): (Bool, Result<SessionReply, SQLError>) = await withCheckedContinuation { continuation in
       let requester = Requester(sink: sink, needsAdmission: false) { continuation.resume(returning: (false, $0)) }
       test.loop.execute {
-        let request = SessionRequest.extended(.execute(portal: "", maxRows: 0), syncFollows: syncs)
+        let request = SessionRequest.execute(portal: "", maxRows: 0, syncFollows: syncs)
         if let reply = session.begin(request, for: requester) {
           continuation.resume(returning: (true, .success(reply)))
         }

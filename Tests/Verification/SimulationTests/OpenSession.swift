@@ -26,7 +26,6 @@ struct OpenSession {
   @discardableResult
   func run(_ sql: String) throws -> String { try start(sql)() }
 
-  /// Runs a statement that has run before: the session counts a first call with a meter of its own.
   func meter(of sql: String) throws -> RoundTripMeter {
     let meter = RoundTripMeter()
     try cluster.run(on: node) { [session] _ in

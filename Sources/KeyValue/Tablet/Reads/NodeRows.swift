@@ -72,8 +72,8 @@ final class NodeRows: LeaderRows {
   private let origin: NodeID?
   private let catalog: CatalogSnapshot
   private let faults: any FaultPoints
-  private var tablets: [Tablet] = []
-  private var parts: [Part] = []
+  private var tablets = ShortList<Tablet>()
+  private var parts = ShortList<Part>()
   private var answer: LeaderAnswer
   private var visited = VisitedKeys()
   /// The last write of the tablets that were read, and the tablet with the least safe time.
@@ -110,7 +110,7 @@ final class NodeRows: LeaderRows {
   }
 
   /// On all loops.
-  var tabletsRead: some Sequence<TabletID> { tablets.lazy.map(\.id) }
+  var tabletsRead: some Sequence<TabletID> { tablets.lazy.map { $0.id } }
 
   /// Names each replica that the query has read on the calling loop, with the keys of one read.
   func forEachReplica(_ body: (TabletReplica, KeySelection, TransactionID?) -> Void) {

@@ -32,7 +32,7 @@ package final class GrowingRows {
   /// - Returns: false where `spill` has to follow.
   func add(_ rows: ArraySlice<Row>) -> Bool {
     for row in rows { size += row.sizeEstimate }
-    newest += rows
+    if newest.capacity == 0 { newest = Array(rows) } else { newest += rows }
     return memory.holds(size)
   }
 

@@ -84,7 +84,7 @@ final class ChangeOperator: WriteOperator {
     do throws(SQLError) {
       repeat {
         if waiting.isEmpty {
-          try await statement.breathe()
+          if try statement.endsTurn() { await Task.yield() }
           guard let rows = try await run.search.nextRows() else {
             try await run.writer.finish()
             return false
@@ -118,14 +118,14 @@ final class ChangeOperator: WriteOperator {
         if run.writer.isFull { try await run.writer.flush() }
         return
       case .update(let update, let all, let rest):
-        try await update.requireChangeable(old)
+        if update.hasChecks { try await update.requireChangeable(old) }
         var values = try await (lockedAt == nil ? rest : all).apply(to: old, seeing: row)
         if lockedAt == nil {
           for (offset, column) in plan.foundColumns.enumerated() { values[column] = row[plan.width + offset] }
         }
         (operation, new) = (update, values)
       case .delete(let delete):
-        try await delete.requireChangeable(old)
+        if delete.hasChecks { try await delete.requireChangeable(old) }
         (operation, new) = (delete, nil)
       }
 
@@ -241,10 +241,12 @@ final class ChangeOperator: WriteOperator {
     {
       return nil
     }
-    var clauses = plan.clauses
-    for place in clauses.indices {
-      guard let results, case .update(let own) = clauses[place].action else { continue }
-      clauses[place].action = .update(own.putting(results))
+    var programs = compiled.clauses
+    for place in programs.indices {
+      guard let results, case .update(let own) = plan.clauses[place].action else { continue }
+      var clause = plan.clauses[place]
+      clause.action = .update(own.putting(results))
+      programs[place] = CompiledChange.Clause(clause, of: plan)
     }
     if executor.transaction == nil {
       executor = try await executor.inTransaction()
@@ -260,7 +262,8 @@ final class ChangeOperator: WriteOperator {
       writer.changedKeys = statement.changedKeys(in: table.id, isNeeded: plan.isJoined || mayMove)
     }
     return Run(
-      search: try await executor.open(plan.search), clauses: clauses.map { clause(of: $0, operations) },
+      search: try await executor.open(plan.search),
+      clauses: zip(plan.clauses, programs).map { clause(of: $0, $1, operations) },
       maker: RowMaker(compiled.rows, executor),
       writer: writer, locks: writer.store.map { RowLocks($0, writer, executor) })
   }
@@ -277,22 +280,20 @@ final class ChangeOperator: WriteOperator {
     return operations
   }
 
-  private func clause(of planned: ChangePlan.Clause, _ operations: [RowOperation]) -> Clause {
+  private func clause(of planned: ChangePlan.Clause, _ programs: CompiledChange.Clause, _ operations: [RowOperation])
+    -> Clause
+  {
     var clause = Clause(
-      isMatched: planned.isMatched, condition: planned.condition.map { program($0.conjuncts) }, action: .nothing)
+      isMatched: planned.isMatched, condition: programs.condition.map { RowProgram($0, executor) }, action: .nothing)
     guard let operation = operations.first(where: { $0.kind == planned.action.operation }) else { return clause }
-    func assigning(_ assignments: [Assignment]) -> AssignmentProgram {
-      AssignmentProgram(.init(assignments, of: plan.table, plan.subqueries, behind: plan.width), executor)
-    }
     switch planned.action {
     case .nothing: break
     case .insert(let sources): clause.action = .insert(operation, sources)
     case .delete: clause.action = .delete(operation)
-    case .update(let assignments):
-      let all = assigning(assignments)
-      let rest =
-        plan.foundColumns.isEmpty ? all : assigning(assignments.filter { !plan.foundColumns.contains($0.column) })
-      clause.action = .update(operation, all, afterSearch: rest)
+    case .update:
+      guard let (all, rest) = programs.assignments else { preconditionFailure("an update has no assignments") }
+      let whole = AssignmentProgram(all, executor)
+      clause.action = .update(operation, whole, afterSearch: rest === all ? whole : AssignmentProgram(rest, executor))
     }
     return clause
   }

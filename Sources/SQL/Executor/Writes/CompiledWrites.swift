@@ -36,6 +36,15 @@ package final class CompiledWrites: Sendable {
 
   package static func of(_ plan: StatementPlan) -> CompiledWrites { plan.program { CompiledWrites(plan) } }
 
+  /// Whether the statement takes several steps for each of its rows, so that no leader can run it in one request.
+  package func takesSteps(in catalog: CatalogSnapshot) -> Bool {
+    switch body {
+    case .insert(let insert): !insert.fitsLeader
+    case .change(let change): change.plan.direct.map { change.table.isFollowed($0.assignments, in: catalog) } ?? true
+    case nil: true
+    }
+  }
+
   private init(_ plan: StatementPlan) {
     body = Part(plan.body)
     parts = plan.changes.map { if case .change(let body) = $0.rows { Part(body) } else { nil } }
@@ -60,6 +69,7 @@ final class CompiledInsert: Sendable {
   let rows: RowMaker.Compiled
   /// The columns that `ON CONFLICT DO UPDATE` sets; nil without that clause.
   let assigned: [Int]?
+  let checks: [RowOperation.Check]
   let returning: RowProgram.Compiled?
   /// Nil without `ON CONFLICT`.
   let conflicts: ConflictResolver.Compiled?
@@ -76,6 +86,7 @@ final class CompiledInsert: Sendable {
     returning = plan.returning.map {
       RowProgram.Compiled($0.expressions, $0.subqueries, behind: plan.table.columns.count)
     }
+    checks = plan.checks.map { RowOperation.Check($0, of: plan.table) }
     conflicts = ConflictResolver.Compiled(plan)
     callsRoutines =
       switch plan.source {
@@ -92,13 +103,36 @@ final class CompiledChange: Sendable {
   struct Kind: Sendable {
     let operation: TriggerDescriptor.Operation
     let assigned: [Int]
-    let checks: [RowCheck]
+    let checks: [RowOperation.Check]
+  }
+
+  /// The programs of one clause.
+  struct Clause: Sendable {
+    let condition: RowProgram.Compiled?
+    /// Set for an update. The second program leaves out the values that the search has computed.
+    let assignments: (all: AssignmentProgram.Compiled, afterSearch: AssignmentProgram.Compiled)?
+
+    init(_ clause: ChangePlan.Clause, of plan: ChangePlan) {
+      func compiled(_ assignments: [Assignment]) -> AssignmentProgram.Compiled {
+        AssignmentProgram.Compiled(assignments, of: plan.table, plan.subqueries, behind: plan.width)
+      }
+      condition = clause.condition.map { RowProgram.Compiled($0.conjuncts, plan.subqueries, behind: plan.width) }
+      guard case .update(let own) = clause.action else {
+        assignments = nil
+        return
+      }
+      let all = compiled(own)
+      assignments = (
+        all, plan.foundColumns.isEmpty ? all : compiled(own.filter { !plan.foundColumns.contains($0.column) })
+      )
+    }
   }
 
   let plan: ChangePlan
   let table: TableDescriptor
   /// In the order in which their statement triggers fire.
   let kinds: [Kind]
+  let clauses: [Clause]
   let rows: RowMaker.Compiled
   let returning: RowProgram.Compiled?
   /// Set where the tablets can make the change.
@@ -111,9 +145,12 @@ final class CompiledChange: Sendable {
     table = plan.table
     kinds = [TriggerDescriptor.Operation.insert, .update, .delete].compactMap { kind in
       plan.clauses.first { $0.action.operation == kind }.map {
-        Kind(operation: kind, assigned: kind == .update ? plan.assignments.map(\.column) : [], checks: $0.checks)
+        Kind(
+          operation: kind, assigned: kind == .update ? plan.assignments.map(\.column) : [],
+          checks: $0.checks.map { RowOperation.Check($0, of: plan.table) })
       }
     }
+    clauses = plan.clauses.map { Clause($0, of: plan) }
     rows = RowMaker.Compiled(plan.table, subqueries: plan.subqueries)
     returning = plan.returning.map { RowProgram.Compiled($0.expressions, $0.subqueries, behind: plan.width) }
     direct = plan.direct.flatMap { TabletChange.Compiled($0, of: plan) }

@@ -203,7 +203,7 @@ final class ConflictResolver {
       throw .secondUpdate
     }
     // Before any expression of the statement sees the row.
-    try await update.operation.requireChangeable(old)
+    if update.operation.hasChecks { try await update.operation.requireChangeable(old) }
     let both = old + proposed
     if let condition = update.condition, try await !condition.holds(for: both) { return nil }
     return RowChange(old: old, new: try await update.assignments.apply(to: old, seeing: both))
@@ -223,6 +223,9 @@ final class ConflictResolver {
   private func conflicts(of rows: [Row], mayWait: Bool = true, inAllPartitions: Bool = true) async throws(SQLError)
     -> Conflicts
   {
+    if isReadCommitted, !arbiter.hasGlobalKey {
+      return try await conflicts(of: rows, [:], seeing: .newest, mayWait: mayWait)
+    }
     let (newest, rivals) = try await newestConflicts(of: rows, mayWait: mayWait, inAllPartitions: inAllPartitions)
     return isReadCommitted || newest.isEmpty ? newest : try await conflicts(of: rows, rivals, seeing: .snapshot)
   }
@@ -251,7 +254,8 @@ final class ConflictResolver {
       let isNewer = sight == .snapshot && store.keyValues.base.catalog.incomplete.contains(next.relation.id)
       let found = try await store.keyValues.lock(
         next.keys, in: next.relation, next.locking, seeing: isNewer ? .newest : sight, since: writer.beginning)
-      ownKeys = SmallSet(found.lazy.filter { $0.value.version == .own }.map(\.key))
+      ownKeys = []
+      for (key, row) in found where row.version == .own { ownKeys.insert(key) }
       try conflicts.take(found)
     }
     return conflicts

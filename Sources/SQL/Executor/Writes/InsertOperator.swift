@@ -46,7 +46,11 @@ final class InsertOperator: WriteOperator {
 
   func advance() async throws(SQLError) -> Bool {
     let inserter = if let inserter { inserter } else { try await begin() }
-    if isAtEnd { return try await finish(inserter) }
+    if isAtEnd {
+      precondition(window.isEmpty && proposed.isEmpty, "an insert ends with rows that are not stored")
+      if inserter.hasStatementEvents { try await inserter.finish() }
+      return false
+    }
     var failure: SQLError?
     do throws(SQLError) {
       isAtEnd = try await admit(by: inserter)
@@ -76,12 +80,6 @@ final class InsertOperator: WriteOperator {
     }
     activity?.advance { [count = output.count] in $0.rowsWritten = count }
     return true
-  }
-
-  private func finish(_ inserter: RowInserter) async throws(SQLError) -> Bool {
-    precondition(window.isEmpty && proposed.isEmpty, "an insert ends with rows that are not stored")
-    try await inserter.finish()
-    return false
   }
 
   private func begin() async throws(SQLError) -> RowInserter {
@@ -121,6 +119,7 @@ final class InsertOperator: WriteOperator {
         // Reading on may run another part of the statement, which has to find these rows stored.
         if statement.hasParts, !window.isEmpty, inputs.isEmpty, query != nil { return false }
         // A trigger may read or move the sequence of a default.
+        if values.isEmpty, query == nil { return true }
         guard try await propose(upTo: inserter.isRowByRow ? 1 : rowsMax - count) else { return true }
         continue
       }
@@ -128,7 +127,7 @@ final class InsertOperator: WriteOperator {
       window.append(admitted)
       (count, bytes) = (count + 1, bytes + admitted.sizeEstimate)
     }
-    try await statement.breathe()
+    if try statement.endsTurn() { await Task.yield() }
     return proposed.isEmpty && values.isEmpty && query == nil
   }
 
@@ -137,7 +136,6 @@ final class InsertOperator: WriteOperator {
     let maker = self.maker ?? RowMaker(compiled.rows, executor)
     self.maker = maker
     guard case .query(_, let sources) = compiled.plan.source else {
-      if values.isEmpty { return false }
       // A call may read what the defaults of the rows before it have drawn.
       let count = compiled.rows.hasOrderedCalls ? 1 : count
       // The slice keeps the indices of the whole list.

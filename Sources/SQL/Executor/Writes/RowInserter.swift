@@ -33,11 +33,11 @@ package final class RowInserter: @unchecked Sendable {
       parameters[mark] = .bool(isUpdate)
       return RowProgram(returning, executor.with(parameters: parameters))
     }
-    let insert = try RowOperation(.insert, on: table, checks: compiled.plan.checks, executor)
+    let insert = try RowOperation(.insert, on: table, checks: compiled.checks, executor)
     insert.returning = returning(isUpdate: false)
     var update: RowOperation?
     if let assigned = compiled.assigned {
-      update = try RowOperation(.update, on: table, assigned: assigned, checks: compiled.plan.checks, executor)
+      update = try RowOperation(.update, on: table, assigned: assigned, checks: compiled.checks, executor)
       update?.mayChangePartition = false
       update?.returning = compiled.plan.updateMark == nil ? insert.returning : returning(isUpdate: true)
     }
@@ -93,7 +93,10 @@ package final class RowInserter: @unchecked Sendable {
   /// - Parameter areAll: whether the command has no others.
   package func store(_ rows: [Row], areAll: Bool = false) async throws(SQLError) {
     if rows.isEmpty { return }
-    let writer = try await openWriter()
+    let writer =
+      if let writer { writer } else {
+        try openWriter(executor.transaction == nil ? try await executor.inTransaction() : executor)
+      }
     writer.hasOneRow = areAll && rows.count == 1
     if let conflicts { return try await conflicts.store(rows) }
     for row in rows {
@@ -103,16 +106,17 @@ package final class RowInserter: @unchecked Sendable {
     try await writer.flush()
   }
 
+  var hasStatementEvents: Bool { insert.steps.hasStatementEvents || update?.steps.hasStatementEvents == true }
+
   /// Queues the `AFTER` triggers of the statement.
   package func finish() async throws(SQLError) {
     if let update, update.steps.hasStatementEvents { try await update.end() }
     if insert.steps.hasStatementEvents { try await insert.end() }
   }
 
-  private func openWriter() async throws(SQLError) -> RowWriter {
-    if let writer { return writer }
-    let executor = executor.transaction == nil ? try await executor.inTransaction() : executor
-    let operations = [insert] + (update.map { [$0] } ?? [])
+  /// - Parameter executor: has a transaction.
+  private func openWriter(_ executor: Executor) throws(SQLError) -> RowWriter {
+    let operations = update.map { [insert, $0] } ?? [insert]
     let writer = try RowWriter(
       operations, of: compiled.table, output: output, holdsClaims: false, takesWindows: mayWaitForTriggers, executor)
     self.writer = writer

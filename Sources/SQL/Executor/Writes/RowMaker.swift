@@ -52,36 +52,41 @@ package struct RowMaker: Sendable {
       return rows
     }
     rows.reserveCapacity(sources.count)
-    var mayWait = [Bool](repeating: false, count: table.columns.count)
+    var mayWait: SmallSet<Int> = []
     for own in sources {
-      var plain = own
-      for column in own.indices where waits(own[column]) {
-        mayWait[column] = true
-        // A sequence leaves NULL by itself.
-        if case .value = own[column] { plain[column] = .value(.constant(.null, .unknown)) }
+      let row = try Self.values(own, over: [], rowIDs, executor.evaluation) { column, source in
+        guard waits(source) else { return false }
+        mayWait.insert(column)
+        return true
       }
-      rows.append(try Self.values(plain, over: [], rowIDs, executor.evaluation))
+      rows.append(row)
     }
+    if mayWait.isEmpty { return rows }
     var order: [Int]?
     if areOfList, let first = sources.first {
       let all = table.columns.indices
       order = all.filter { first[$0].readsSubquery } + all.filter { !first[$0].readsSubquery }
     }
-    for place in mayWait.indices {
+    for place in table.columns.indices {
       let column = order?[place] ?? place
-      guard mayWait[column] else { continue }
-      var numbered: [Int] = []
-      for (index, own) in sources.enumerated() where waits(own[column]) {
-        if case .sequence = own[column] {
-          numbered.append(index)
-        } else {
-          rows[index][column] = try await values(of: own[column], in: column, over: [[]])[0]
+      guard mayWait.contains(column) else { continue }
+      var numbered: (sequence: TableID, count: Int)?
+      for index in rows.indices {
+        let source = sources[sources.startIndex + index][column]
+        if case .sequence(let sequence) = source {
+          numbered = (numbered?.sequence ?? sequence, (numbered?.count ?? 0) + 1)
+        } else if waits(source) {
+          rows[index][column] = try await values(of: source, in: column, over: [[]])[0]
         }
       }
-      guard let first = numbered.first else { continue }
-      let source = sources[sources.startIndex + first][column]
-      let values = try await values(of: source, in: column, over: numbered.map { _ in [] })
-      for (index, value) in zip(numbered, values) { rows[index][column] = value }
+      guard let (sequence, count) = numbered else { continue }
+      let numbers =
+        if let cached = cachedNumbers(count, from: sequence) { cached } else { try await draw(count, from: sequence) }
+      var next = numbers.makeIterator()
+      for index in rows.indices {
+        guard case .sequence = sources[sources.startIndex + index][column], let number = next.next() else { continue }
+        rows[index][column] = try Self.value(number, as: table.columns[column].type, executor.evaluation)
+      }
     }
     return rows
   }
@@ -127,19 +132,22 @@ package struct RowMaker: Sendable {
     }
     guard let drawn else { return rows }
     guard let numbers = draw(drawn.sequence, drawn.rows.count) else { return nil }
-    for (index, value) in zip(drawn.rows, try values(numbers, as: table.columns[drawn.column].type, evaluation)) {
-      rows[index][drawn.column] = value
+    for (index, number) in zip(drawn.rows, numbers) {
+      rows[index][drawn.column] = try value(number, as: table.columns[drawn.column].type, evaluation)
     }
     return rows
   }
 
+  /// - Parameter comesLater: says of a column and its source whether that stays NULL for now.
   private static func values(
-    _ sources: [ColumnSource], over input: Row, _ rowIDs: RowIDs, _ evaluation: EvaluationContext
+    _ sources: [ColumnSource], over input: Row, _ rowIDs: RowIDs, _ evaluation: EvaluationContext,
+    comesLater: (Int, ColumnSource) -> Bool = { _, _ in false }
   ) throws(SQLError) -> Row {
     var row: Row = []
     row.reserveCapacity(sources.count)
     for source in sources {
       switch source {
+      case _ where comesLater(row.count, source): row.append(.null)
       case .value(.constant(let datum, _)): row.append(datum)
       case .value(.column(let index, _)) where index < input.count: row.append(input[index])
       case .value(let expression): row.append(try expression.evaluate(row: input, evaluation))
@@ -155,8 +163,10 @@ package struct RowMaker: Sendable {
     var values: [Datum] = []
     switch source {
     case .sequence(let sequence):
-      return try Self.values(
-        try await draw(inputs.count, from: sequence), as: table.columns[column].type, executor.evaluation)
+      let type = table.columns[column].type
+      for number in try await draw(inputs.count, from: sequence) {
+        values.append(try Self.value(number, as: type, executor.evaluation))
+      }
     case .numbered(let value, let sequences):
       var drawn: [[Int64]] = []
       for sequence in sequences { drawn.append(try await draw(inputs.count, from: sequence)) }
@@ -182,16 +192,28 @@ package struct RowMaker: Sendable {
       lockTimeoutMilliseconds: UInt64(executor.settings.lockTimeoutMilliseconds), deadline: executor.deadline)
     let numbers = try await executor.dataPlane.nextValues(of: sequence, count: count, for: user)
     guard numbers.count == count else { throw SQLError(.internalError, "too few sequence values") }
-    if let last = numbers.last, Rule.defaultsSetLastValue.holds { executor.sequenceValues.took(last, of: sequence) }
+    note(numbers, of: sequence)
     return numbers
   }
 
-  private static func values(_ numbers: [Int64], as type: SQLType, _ evaluation: EvaluationContext) throws(SQLError)
-    -> [Datum]
+  /// Nil where this node has too few of them.
+  private func cachedNumbers(_ count: Int, from sequence: TableID) -> [Int64]? {
+    let numbers = executor.dataPlane.cachedValues(of: sequence, count: count, in: executor.transaction?.id)
+    if let numbers { note(numbers, of: sequence) }
+    return numbers
+  }
+
+  private func note(_ numbers: [Int64], of sequence: TableID) {
+    if let last = numbers.last, Rule.defaultsSetLastValue.holds { executor.sequenceValues.took(last, of: sequence) }
+  }
+
+  private static func value(_ number: Int64, as type: SQLType, _ evaluation: EvaluationContext) throws(SQLError)
+    -> Datum
   {
-    if type.kind == .int8 { return numbers.map { .int8($0) } }
-    let assigned = Expression.cast(.column(0, .int8), to: type, isExplicit: false)
-    return try numbers.map { number throws(SQLError) in try assigned.evaluate(row: [.int8(number)], evaluation) }
+    if type.kind == .int8 { return .int8(number) }
+    if type.kind == .int4, let narrow = Int32(exactly: number) { return .int4(narrow) }
+    return try Expression.cast(.column(0, .int8), to: type, isExplicit: false).evaluate(
+      row: [.int8(number)], evaluation)
   }
 }
 

@@ -9,6 +9,19 @@ import Values
 
 /// One kind of change of one table: what happens to each row before it is stored, in the order of PostgreSQL's `nodeModifyTable.c`.
 final class RowOperation {
+  /// A policy or a check option, compiled.
+  struct Check: Sendable {
+    fileprivate let subject: RowCheck.Subject
+    fileprivate let program: RowProgram.Compiled
+    fileprivate let error: SQLError
+
+    init(_ check: RowCheck, of table: TableDescriptor) {
+      subject = check.subject
+      program = RowProgram.Compiled([check.condition], check.subqueries, behind: table.columns.count)
+      error = check.error
+    }
+  }
+
   let kind: TriggerDescriptor.Operation
   let table: TableDescriptor
   let steps: RowSteps
@@ -29,7 +42,7 @@ final class RowOperation {
 
   /// - Parameter assigned: the columns that an update sets.
   init(
-    _ kind: TriggerDescriptor.Operation, on table: TableDescriptor, assigned: [Int] = [], checks: [RowCheck] = [],
+    _ kind: TriggerDescriptor.Operation, on table: TableDescriptor, assigned: [Int] = [], checks: [Check] = [],
     isAction: Bool = false, _ executor: Executor
   ) throws(SQLError) {
     self.kind = kind
@@ -40,19 +53,15 @@ final class RowOperation {
       operation: kind, assigned: assigned, firesTriggers: statement.firesTriggers,
       skipsStatementTriggers: statement.skipsStatementTriggers, isReplica: executor.settings.isReplica)
     steps = RowSteps.of(wanted, on: table, in: executor.catalog)
-    let disabled = steps.disabled
     reactions =
-      kind == .insert
-      ? steps.reactions
-      : steps.reactions.map { $0.isOfReferencedKey ? Reaction($0.kind, on: table, besides: disabled) : $0 }
+      steps.followsReferencedKeys
+      ? steps.reactions.map { [steps] in
+        $0.isOfReferencedKey ? Reaction($0.kind, on: table, besides: steps.disabled) : $0
+      }
+      : steps.reactions
     isStored = table.isStored
     actionOwner = isAction ? table.access.owner : nil
-    self.checks = checks.map { check in
-      (
-        check.subject, RowProgram([check.condition], check.subqueries, behind: table.columns.count, executor),
-        check.error
-      )
-    }
+    self.checks = checks.map { ($0.subject, RowProgram($0.program, executor), $0.error) }
   }
 
   // MARK: The statement
@@ -127,7 +136,7 @@ final class RowOperation {
     reactions.contains { $0.action(for: change)?.isOnDelete == true && $0.concerns(change) }
   }
 
-  var mayUpdateReferenced: Bool { kind == .update && reactions.contains(where: \.isOfReferencedKey) }
+  var mayUpdateReferenced: Bool { kind == .update && steps.followsReferencedKeys }
 
   var mayDeleteReferenced: Bool {
     reactions.compactMap(\.referencedKey).contains { kind == .delete || $0.referencedPartition != nil }
@@ -140,8 +149,10 @@ final class RowOperation {
 
   /// The policies for a row that `ON CONFLICT` or MERGE has found.
   func requireChangeable(_ stored: Row) async throws(SQLError) {
-    if !checks.isEmpty { try await require(.stored, of: stored, isWritten: false) }
+    try await require(.stored, of: stored, isWritten: false)
   }
+
+  var hasChecks: Bool { !checks.isEmpty }
 
   var hasCheckOptions: Bool { checks.contains { $0.error.state == .withCheckOptionViolation } }
 

@@ -12,18 +12,30 @@ struct RowProgram {
     fileprivate let width: Int
     /// For each expression; nil where an execution has to fold a part of it, or to run a subquery.
     fileprivate let values: [CompiledExpression?]
+    /// Set where all executions have the same steps.
+    fileprivate let steps: [Step]?
 
     init(_ expressions: [Expression], _ subqueries: [SubqueryPlan], behind width: Int) {
       self.expressions = expressions
       self.subqueries = subqueries
       self.width = width
-      values = expressions.map {
-        subqueries.isEmpty && !$0.dependsOnExecution ? CompiledExpression($0.foldConstants(IndexEntries.context)) : nil
+      values = expressions.map { expression in
+        guard subqueries.isEmpty else { return nil }
+        if case .parameter = expression { return CompiledExpression(expression) }
+        return expression.dependsOnExecution ? nil : CompiledExpression(expression.foldConstants(IndexEntries.context))
       }
+      let known = values.compactMap { $0.map { Step(subqueries: [], value: $0) } }
+      steps = known.count == values.count ? known : nil
     }
   }
 
-  private var steps: [(subqueries: [AppliedSubquery], value: CompiledExpression)] = []
+  fileprivate struct Step: @unchecked Sendable {
+    // `@unchecked`: the steps that executions share have no subqueries.
+    let subqueries: [AppliedSubquery]
+    let value: CompiledExpression
+  }
+
+  private var steps: [Step] = []
   private let width: Int
   private var subqueryCount = 0
   private let evaluation: EvaluationContext
@@ -34,26 +46,30 @@ struct RowProgram {
   }
 
   init(_ compiled: Compiled, _ executor: Executor) {
-    let subqueries = compiled.subqueries
     width = compiled.width
     evaluation = executor.evaluation
+    if let known = compiled.steps {
+      steps = known
+      return
+    }
+    let subqueries = compiled.subqueries
     var places: [Int: Int] = [:]
     let hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)
     steps.reserveCapacity(compiled.values.count)
     for (expression, value) in zip(compiled.expressions, compiled.values) {
       if let value {
-        steps.append(([], value))
+        steps.append(Step(subqueries: [], value: value))
         continue
       }
       // A stored default may read a setting that a call of the statement changes.
       let isLive = hasOrderedCalls && expression.storedNeedsCatalog
       let folded = isLive ? expression : expression.foldConstants(executor.evaluation)
       guard !subqueries.isEmpty else {
-        steps.append(([], CompiledExpression(folded)))
+        steps.append(Step(subqueries: [], value: CompiledExpression(folded)))
         continue
       }
       let applied = Self.apply(subqueries, readBy: [folded], at: &places, behind: width, executor)
-      steps.append((applied, CompiledExpression(Self.settled(folded, at: places))))
+      steps.append(Step(subqueries: applied, value: CompiledExpression(Self.settled(folded, at: places))))
     }
     subqueryCount = places.count
   }
@@ -88,6 +104,17 @@ struct RowProgram {
       values.append(try step.value.evaluate(input, evaluation))
     }
     return values
+  }
+
+  /// Puts the values at some places of another row.
+  fileprivate func assign(over row: Row, to target: Row, at places: [Int]) async throws(SQLError) -> Row {
+    var input = widened(row)
+    var new = target
+    for (step, place) in zip(steps, places) {
+      for subquery in step.subqueries { input[subquery.place] = try await subquery.value(for: input) }
+      new[place] = try step.value.evaluate(input, evaluation)
+    }
+    return new
   }
 
   /// Whether all of them are true. None runs behind one that is not.
@@ -131,10 +158,9 @@ struct AssignmentProgram {
   }
 
   /// - Parameter input: what the expressions read.
+  @inline(__always)
   func apply(to old: Row, seeing input: Row) async throws(SQLError) -> Row {
-    var new = old
-    for (column, value) in zip(columns, try await values.values(over: input)) { new[column] = value }
-    return new
+    try await values.assign(over: input, to: old, at: columns)
   }
 }
 

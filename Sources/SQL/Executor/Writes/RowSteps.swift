@@ -51,6 +51,8 @@ final class RowSteps: Sendable {
   let conditionsCallFunctions: Bool
   /// Whether its rows may refer to keys.
   let checksKeys: Bool
+  /// Whether its rows may have keys that other rows refer to.
+  let followsReferencedKeys: Bool
   /// How it locks a stored row, unless the new values change a key.
   let strength: RowLockStrength
 
@@ -114,6 +116,7 @@ final class RowSteps: Sendable {
     hasTransitionTables = fired.contains(where: \.hasTransitionTable)
     conditionsCallFunctions = fired.contains { !$0.functionsOfCondition.isEmpty }
     checksKeys = reactions.contains { $0.referring != nil }
+    followsReferencedKeys = reactions.contains(where: \.isOfReferencedKey)
     strength = operation == .update && !namesKey ? .noKeyUpdate : .update
   }
 }

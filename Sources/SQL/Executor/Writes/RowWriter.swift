@@ -105,7 +105,8 @@ final class RowWriter {
     guard let old = given.old else { return }
     var (hasLeft, conditions) = (false, [Int: Bool]())
     let admitted = try await operation.admit(given) { () throws(SQLError) in
-      try await giveUp(old, lockedAt: lockedAt, as: "deleted")
+      if foreignWriteCount != lockedAt { try await requireUnchanged(old, as: "deleted") }
+      try noteFormer(old)
       try requireUndisturbed()
       let delete = RowChange(old: old, new: nil)
       try await send([delete], [.all, .leaving])
@@ -117,7 +118,10 @@ final class RowWriter {
       }
     }
     guard let admitted else { return }
-    if !hasLeft { try await giveUp(old, lockedAt: lockedAt, as: given.new == nil ? "deleted" : "updated") }
+    if !hasLeft {
+      if foreignWriteCount != lockedAt { try await requireUnchanged(old, as: given.new == nil ? "deleted" : "updated") }
+      try noteFormer(old)
+    }
     if isNewer, let changedKeys, let new = admitted.new, store?.writes.moves(admitted) == false {
       try changedKeys.note(followed: new, at: try table.documentKey(for: new))
     }
@@ -126,16 +130,17 @@ final class RowWriter {
     if isFull { try await flush() }
   }
 
-  /// Notes that a version of a row ends, unless a trigger has ended it since it was locked.
-  private func giveUp(_ old: Row, lockedAt: Int, as change: String) async throws(SQLError) {
-    guard let store, changedKeys != nil || foreignWriteCount != lockedAt else { return }
+  /// A trigger may have changed a row since it was locked.
+  private func requireUnchanged(_ old: Row, as change: String) async throws(SQLError) {
+    guard let store else { return }
     let key = try table.documentKey(for: old)
-    if foreignWriteCount != lockedAt {
-      let held = RowLocking(strength: .noKeyUpdate, policy: .wait)
-      let current = try await store.keyValues.lock([key], in: table, held, seeing: .newest, since: beginning)[key]
-      guard current?.isStill(old) == true else { throw .changedByTrigger(change) }
-    }
-    try changedKeys?.note(former: key)
+    let held = RowLocking(strength: .noKeyUpdate, policy: .wait)
+    let current = try await store.keyValues.lock([key], in: table, held, seeing: .newest, since: beginning)[key]
+    guard current?.isStill(old) == true else { throw .changedByTrigger(change) }
+  }
+
+  private func noteFormer(_ old: Row) throws(SQLError) {
+    if let changedKeys, store != nil { try changedKeys.note(former: try table.documentKey(for: old)) }
   }
 
   /// Adds a row that its operation has admitted.
@@ -290,7 +295,6 @@ final class RowWriter {
     -> SQLError?
   {
     guard let keyValues = store?.keyValues else { return nil }
-    _ = foreignWriteCount
     let mark = keyValues.mark()
     // A write has no policy for its locks. The search for deadlocks leaves out a wait with the shortest time-out.
     if !mayWait { keyValues.base.setLockTimeout(milliseconds: 1) }
@@ -341,7 +345,8 @@ final class RowWriter {
       let (events, hasCheckOptions) = (operation.statementEvents, operation.hasCheckOptions)
       let keepsRows =
         isOfMerge ? table.triggers.contains(where: \.hasTransitionTable) : operation.steps.hasTransitionTables
-      let unsettled = try await checkAhead(run)?.unsettled() ?? [:]
+      var unsettled = SmallDictionary<Int, Set<Int>>()
+      if let ahead = checkAhead(run) { unsettled = try await ahead.unsettled() }
       for (index, entry) in run.enumerated() {
         let change = entry.change
         if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
@@ -385,7 +390,7 @@ final class RowWriter {
       }
     }
     if !returned.isEmpty { try await output?.append(returned) }
-    try await held?.laterEvents?.makeRoom()
+    if let later = held?.laterEvents { try await later.makeRoom() }
     if statement.queue.isFull { try await statement.queue.makeRoom() }
   }
 

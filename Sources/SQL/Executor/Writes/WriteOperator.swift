@@ -36,7 +36,7 @@ final class WriteOutput {
     if returned.isEmpty { return }
     let kept = rows ?? GrowingRows(what, limits)
     rows = kept
-    try await kept.append(returned)
+    if !kept.add(returned[...]) { try await kept.spill() }
   }
 
   /// Takes the rows that tablets have changed.

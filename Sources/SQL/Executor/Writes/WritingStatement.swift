@@ -42,7 +42,7 @@ package final class WritingStatement: @unchecked Sendable {
   private(set) var isRowByRow: Bool
   /// Whether it has several parts that read or write.
   private(set) var hasParts = false
-  private var parts: [ObjectIdentifier: WrittenRows] = [:]
+  private var parts: [(table: CommonTable, rows: WrittenRows)] = []
   private var changedKeys = SmallDictionary<TableID, ChangedKeys>()
   private var namedTwice: Set<TableID> = []
   private let limits: ExecutionLimits
@@ -59,10 +59,11 @@ package final class WritingStatement: @unchecked Sendable {
   }
 
   /// Comes between two windows of rows or events.
-  func breathe() async throws(SQLError) {
-    guard stepsWithoutTurn > 0 else { return try await Pace.breathe() }
-    stepsWithoutTurn -= 1
+  /// - Returns: whether the caller has to let other tasks run.
+  func endsTurn() throws(SQLError) -> Bool {
     try Pace.checkCancellation()
+    stepsWithoutTurn -= 1
+    return stepsWithoutTurn < 0
   }
 
   /// The keys that the statement has changed in a table; nil where no part can meet a row twice.
@@ -75,7 +76,7 @@ package final class WritingStatement: @unchecked Sendable {
 
   /// The rows of a table of WITH that changes data. Reading them runs the change.
   func rows(of table: CommonTable) throws(SQLError) -> any Operator {
-    guard let part = parts[ObjectIdentifier(table)] else {
+    guard let part = parts.first(where: { $0.table === table })?.rows else {
       throw SQLError(.internalError, "WITH \(table.name) is read outside of its statement")
     }
     return part.reader
@@ -88,15 +89,18 @@ package final class WritingStatement: @unchecked Sendable {
   {
     let compiled = CompiledWrites.of(plan)
     isRowByRow = isRowByRow || plan.writesRowByRow
-    hasParts = !plan.changes.isEmpty
+    hasParts = !compiled.parts.isEmpty
     namedTwice = compiled.namedTwice
     // Each part keeps the executor, which keeps the statement.
-    defer { parts = [:] }
-    for (table, part) in zip(plan.changes, compiled.parts) {
-      if let part { parts[ObjectIdentifier(table)] = try WrittenRows(part, named: table.name, executor) }
+    defer { parts = [] }
+    for (place, part) in compiled.parts.enumerated() {
+      let table = plan.changes[place]
+      if let part { parts.append((table, try WrittenRows(part, named: table.name, executor))) }
     }
     if compiled.needsSnapshot { try await executor.transaction?.takeSnapshot() }
-    for table in plan.changes where parts[ObjectIdentifier(table)] == nil { try await executor.complete(table) }
+    for (place, part) in compiled.parts.enumerated() where part == nil {
+      try await executor.complete(plan.changes[place])
+    }
 
     let output = WriteOutput("RETURNING", limits)
     if let part = compiled.body {
@@ -108,11 +112,11 @@ package final class WritingStatement: @unchecked Sendable {
     } else {
       throw SQLError(.internalError, "a statement that changes no rows")
     }
-    for table in plan.changes.reversed() { try await parts[ObjectIdentifier(table)]?.complete() }
+    for part in parts.reversed() { try await part.rows.complete() }
     if !queue.isEmpty { try await executor.endStatement() }
     precondition(queue.isEmpty, "a statement ends with AFTER events that have not run")
     return WriteOutcome(
-      affectedCount: output.count, countInWith: parts.values.reduce(0) { $0 + $1.changedCount },
+      affectedCount: output.count, countInWith: parts.reduce(0) { $0 + $1.rows.changedCount },
       returned: output.pieces)
   }
 }
@@ -172,11 +176,20 @@ extension Executor {
   /// The same execution with the statement's transaction, which begins here if the statement had none.
   func inTransaction() async throws(SQLError) -> Executor {
     if transaction != nil { return self }
-    let transaction = try await writingStatement.session.transaction()
     var copy = self
-    (copy.transaction, copy.beginning) = (transaction, transaction.mark())
-    copy.loadPermission?.standsAlone = true
+    copy.join(try await ownTransaction())
     return copy
+  }
+
+  /// Begins the transaction of a statement that has had none. The caller has to `join` it.
+  package func ownTransaction() async throws(SQLError) -> any Transaction {
+    try await writingStatement.session.transaction()
+  }
+
+  package mutating func join(_ own: any Transaction) {
+    transaction = own
+    beginning = own.mark()
+    loadPermission?.standsAlone = true
   }
 
   func writeOperator(_ part: CompiledWrites.Part, declined: DeclinedWrite?, output: WriteOutput) throws(SQLError)

@@ -4,20 +4,67 @@ import Values
 
 /// `BEGIN`, `COMMIT`, `SAVEPOINT` and their kin. The messages are those of PostgreSQL's `xact.c`.
 enum TransactionCommands {
-  /// `BEGIN`.
-  static func begin(
-    _ options: [OptionSyntax], asOf readTime: String?, in session: isolated SQLSession, sink: any ResultSink
-  )
-    throws(SQLError) -> Wait?
-  {
-    guard session.transaction?.phase == .block else {
-      try openBlock(options, asOf: readTime, session)
-      return nil
-    }
-    return Wait { () throws(SQLError) in
-      try await session.warn(.activeTransaction, "there is already a transaction in progress", sink)
-      try openBlock(options, asOf: readTime, session)
-      return nil
+  /// - Returns: the command tag, which holds once the wait is over.
+  static func run(
+    _ command: TransactionSyntax, asOf readTime: String?, in session: isolated SQLSession, sink: any ResultSink
+  ) throws(SQLError) -> (tag: String, wait: Wait?) {
+    let phase = session.transaction?.phase
+    switch command {
+    case .begin(let tag, let options):
+      guard phase == .block else {
+        try openBlock(options, asOf: readTime, session)
+        return (tag, nil)
+      }
+      let wait = Wait { () throws(SQLError) in
+        try await session.warn(.activeTransaction, "there is already a transaction in progress", sink)
+        try openBlock(options, asOf: readTime, session)
+        return nil
+      }
+      return (tag, wait)
+    case .commit(let chain) where phase == .failed: return ("ROLLBACK", rollBack(chain: chain, session))
+    case .commit(chain: false) where phase == .block: return ("COMMIT", session.commitTransaction())
+    case .commit(let chain):
+      let wait = Wait { () throws(SQLError) in
+        try await requireBlock(toChain: chain, "COMMIT", session, sink)
+        let characteristics = session.settings.currentCharacteristics
+        try await session.commitTransaction()?.finish()
+        if chain { beginChained(characteristics, session) }
+        return nil
+      }
+      return ("COMMIT", wait)
+    case .rollback(let chain):
+      let wait = Wait { () throws(SQLError) in
+        try await requireBlock(toChain: chain, "ROLLBACK", session, sink)
+        return rollBack(chain: chain, session)
+      }
+      return ("ROLLBACK", wait)
+    case .savepoint(let name):
+      try requireBlock("SAVEPOINT", session.transaction)
+      _ = try session.makeSavepoint(name)
+      return ("SAVEPOINT", nil)
+    case .release(let name):
+      try requireBlock("RELEASE SAVEPOINT", session.transaction)
+      session.release(savepoint: try savepoint(named: name, of: session.transaction))
+      return ("RELEASE", nil)
+    case .rollbackTo(let name):
+      try requireBlock("ROLLBACK TO SAVEPOINT", session.transaction)
+      let index = try savepoint(named: name, of: session.transaction)
+      let wait = Wait { () throws(SQLError) in
+        try await session.rollBack(toSavepoint: index)
+        return nil
+      }
+      return ("ROLLBACK", wait)
+    case .twoPhase(let command):
+      let refusal = SQLError.unsupported(
+        command, hint: "Use COMMIT; a transaction's rows may be on any number of nodes.")
+      guard command == "PREPARE TRANSACTION" else { throw refusal }
+      // It ends its block whatever its outcome is, and drivers send no ROLLBACK behind it.
+      let wait = Wait { () throws(SQLError) in
+        await session.rollBackTransaction()
+        guard phase == .failed else { throw refusal }
+        return nil
+      }
+      return ("ROLLBACK", wait)
     }
   }
 
@@ -29,56 +76,15 @@ enum TransactionCommands {
     session.transaction?.openBlock()
   }
 
-  /// - Returns: the command tag.
-  static func run(_ command: TransactionSyntax, in session: isolated SQLSession, sink: any ResultSink)
-    async throws(SQLError) -> String
-  {
-    switch command {
-    case .begin: preconditionFailure("BEGIN has a function of its own")
-    case .commit(let chain):
-      try await requireBlock(toChain: chain, "COMMIT", session, sink)
-      if session.transaction?.phase == .failed {
-        await rollBack(chain: chain, session)
-        return "ROLLBACK"
-      }
-      let characteristics = session.settings.currentCharacteristics
-      try await session.commitTransaction()?.finish()
-      if chain { beginChained(characteristics, session) }
-      return "COMMIT"
-    case .rollback(let chain):
-      try await requireBlock(toChain: chain, "ROLLBACK", session, sink)
-      await rollBack(chain: chain, session)
-      return "ROLLBACK"
-    case .savepoint(let name):
-      try requireBlock("SAVEPOINT", session.transaction)
-      _ = try session.makeSavepoint(name)
-      return "SAVEPOINT"
-    case .release(let name):
-      try requireBlock("RELEASE SAVEPOINT", session.transaction)
-      session.release(savepoint: try savepoint(named: name, of: session.transaction))
-      return "RELEASE"
-    case .rollbackTo(let name):
-      try requireBlock("ROLLBACK TO SAVEPOINT", session.transaction)
-      let index = try savepoint(named: name, of: session.transaction)
-      try await session.rollBack(toSavepoint: index)
-      return "ROLLBACK"
-    case .twoPhase(let command):
-      if command == "PREPARE TRANSACTION" {
-        // It ends its block whatever its outcome is, and drivers send no ROLLBACK behind it.
-        let hasFailed = session.transaction?.phase == .failed
-        await session.rollBackTransaction()
-        if hasFailed { return "ROLLBACK" }
-      }
-      throw .unsupported(command, hint: "Use COMMIT; a transaction's rows may be on any number of nodes.")
-    }
-  }
-
-  private static func rollBack(chain: Bool, _ session: isolated SQLSession) async {
+  private static func rollBack(chain: Bool, _ session: isolated SQLSession) -> Wait {
     // As in PostgreSQL, the savepoints end first. Of a failed block without one, these are what the settings went back to.
     let settings = session.transaction?.savepoints.first?.session.settings ?? session.settings
     let characteristics = settings.currentCharacteristics
-    await session.rollBackTransaction()
-    if chain { beginChained(characteristics, session) }
+    return Wait {
+      await session.rollBackTransaction()
+      if chain { beginChained(characteristics, session) }
+      return nil
+    }
   }
 
   private static func beginChained(_ characteristics: TransactionCharacteristics, _ session: isolated SQLSession) {

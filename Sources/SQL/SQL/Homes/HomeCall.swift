@@ -24,7 +24,7 @@ struct HomeCall {
   /// Nil where the statement has no home.
   init?(_ execution: Execution, in session: isolated SQLSession) {
     guard session.routines.frames.isEmpty, session.standIn == nil, let planned = execution.planned,
-      let key = planned.homeKey, let tablet = key.tablet(in: session.catalog, execution.executor.evaluation)
+      let key = planned.homeKey, let tablet = key.tablet(in: session.catalog, execution.evaluation)
     else { return nil }
     self.execution = execution
     self.planned = planned
@@ -41,7 +41,7 @@ struct HomeCall {
     let isSent = portal != nil && (portal?.statement === statement || statement.isOfSQL)
     note(.otherAuthor, if: !isSent || session.place.isPart || session.facts.author != .client)
     note(.largeInput, if: statement.statement.text.utf8.count > StatementCache.textBytesMax)
-    note(.largeInput, if: execution.executor.evaluation.parameters.sizeEstimate > Self.bytesMax)
+    note(.largeInput, if: execution.evaluation.parameters.sizeEstimate > Self.bytesMax)
     note(.temporaryTables, if: session.temporarySchema != nil)
     note(.seed, if: session.seededRandom != nil)
     note(.readOnly, if: session.settings.isReadOnly)
@@ -65,7 +65,7 @@ struct HomeCall {
     statement.mayCommit = isAlone
     statement.draws = draws
     let data = try await session.beginWrites {
-      [planned, catalog = session.catalog, values = execution.executor.evaluation] in
+      [planned, catalog = session.catalog, values = execution.evaluation] in
       planned.keys(in: catalog, values)
     }
     let mark = data.mark()
@@ -96,7 +96,7 @@ struct HomeCall {
     execution.statement.form = form
     var sent = SentStatement(
       login: profile.login, ownSettings: profile.ownSettings, form: form,
-      parameters: execution.executor.evaluation.parameters,
+      parameters: execution.evaluation.parameters,
       characteristics: session.settings.currentCharacteristics, transactionTime: session.transaction?.startTime ?? 0,
       statementTime: session.statementTime)
     if execution.plan.runsRoutines, session.runningPortal?.clientText.utf8.count ?? 0 <= StatementCache.textBytesMax {

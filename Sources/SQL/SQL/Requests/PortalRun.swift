@@ -6,6 +6,8 @@ import Values
 /// Starts a portal's statement and sends its rows, for an Execute or for one statement of a simple query.
 final class PortalRun {
   let portal: Portal
+  /// Set for a client's own statement.
+  var meter: MeteredCall?
   private(set) var outcome = ExecuteOutcome.suspended
   private let sink: any ResultSink
   private let rowsMax: Int
@@ -30,7 +32,7 @@ final class PortalRun {
   }
 
   /// The rows that the statement has returned or changed.
-  var rowCount: Int { if case .complete(let tag) = outcome { CommandTag.count(in: tag) } else { takenCount } }
+  private(set) var rowCount = 0
 
   func begin(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     if let rows = portal.rows {
@@ -59,7 +61,7 @@ final class PortalRun {
 
   private func run(_ execution: Execution, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
     let run = StatementRun(execution, sink: sink)
-    guard let wait = run.begin(session) else { return try take(run.result, of: execution, session) }
+    guard let wait = run.begin(session) else { return try take(run.takeResult(), of: execution, session) }
     return Wait { () throws(SQLError) in
       try self.take(try await run.finish(after: wait, session), of: execution, session)
     }
@@ -71,12 +73,15 @@ final class PortalRun {
     switch result {
     case .command(let tag):
       portal.isDone = true
+      rowCount = CommandTag.count(in: tag)
       return complete(tag, session)
     case .rows(let cursor, let columns, let tagName, let count):
-      // Rows that are all there need no snapshot, and no other statement can come between those of a simple query.
-      let reader = isOfQuery || cursor is ListedRows ? nil : session.transaction?.data
-      let rows = PortalRows(
-        cursor: cursor, tagName: tagName, count: count, limits: execution.executor.limits, in: reader)
+      // No other statement can come between the rows of a simple query.
+      let reader = isOfQuery ? nil : session.transaction?.data
+      let rows =
+        if let listed = cursor as? ListedRows { PortalRows(listed, tagName: tagName, count: count) } else {
+          PortalRows(cursor: cursor, tagName: tagName, count: count, limits: execution.executor.limits, in: reader)
+        }
       portal.rows = rows
       portal.readsInSteps = execution.statement.readsInSteps
       if isOfQuery || portal.columns == nil { portal.columns = columns }
@@ -109,6 +114,7 @@ final class PortalRun {
         }
       }
       if takenCount == rowsMax { return nil }
+      if portal.isAtEnd, !owesColumns { return complete(rows, session) }
       guard let batch = portal.takeListed(rowsMax - takenCount) else {
         return Wait { () throws(SQLError) in
           let hasMore = self.accept(try await self.portal.take(self.rowsMax - self.takenCount) ?? [])
@@ -125,6 +131,7 @@ final class PortalRun {
     if exchange(&owesColumns, with: false), let columns = portal.columns { sink.columns(columns) }
     unsent = batch[...]
     takenCount += batch.count
+    rowCount = takenCount
     return !batch.isEmpty
   }
 
@@ -133,6 +140,7 @@ final class PortalRun {
   private func complete(_ rows: PortalRows, _ session: isolated SQLSession) -> Wait? {
     let count = rows.takenCount == takenCount ? rows.count ?? takenCount : takenCount
     if isOfQuery { portal.rows = nil }
+    rowCount = rows.tagName.isCounted ? count : 0
     return complete(rows.tagName.tag(count: count), session)
   }
 

@@ -17,13 +17,13 @@ final class RequestRun: @unchecked Sendable {
   private var pending: (request: SessionRequest, requester: Requester)?
   private var reply = SessionReply.sync
   private var statementCount = 0
-  private var call: (run: PortalRun, meter: MeteredCall)?
+  private var call: PortalRun?
   private var task: StatementTask?
   /// Only the first request of each statement waits for admission.
   private var isAdmitted = false
 
   /// The portal whose statement runs.
-  var portal: Portal? { call?.run.portal }
+  var portal: Portal? { call?.portal }
 
   /// - Returns: nil where the requester's `resume` gets the end.
   func begin(_ request: SessionRequest, for requester: Requester, in session: isolated SQLSession) -> SessionReply? {
@@ -36,7 +36,7 @@ final class RequestRun: @unchecked Sendable {
       isAdmitted = true
     }
     do throws(SQLError) {
-      return try proceed(request, requester, after: try start(request, requester.sink, session), session)
+      return try proceed(request, requester, after: try start(request, requester, session), session)
     } catch {
       fail(request, requester, with: error, session)
       return nil
@@ -45,34 +45,35 @@ final class RequestRun: @unchecked Sendable {
 
   // MARK: The requests
 
-  private func start(_ request: SessionRequest, _ sink: any ResultSink, _ session: isolated SQLSession)
+  private func start(_ request: SessionRequest, _ requester: Requester, _ session: isolated SQLSession)
     throws(SQLError) -> Wait?
   {
     switch request {
     case .query(let sql):
       isAdmitted = false
       reply = .query
-      return try startQuery(sql, sink, session)
-    case .extended(.parse(let name, let sql, let types), _):
+      return try startQuery(sql, requester.sink, session)
+    case .parse(let name, let sql, let types):
       reply = .parse
       return try StatementPreparation(of: sql, as: name, in: session).begin(parameterTypes: types, session)
-    case .extended(.bind(let bind), _):
+    case .bind(let bind):
       reply = .bind
       return try PortalBinding.begin(bind, in: session)
-    case .extended(.describe(.statement(let name)), _):
+    case .describeStatement(let name):
       return try Descriptions.describe(statement: name, in: session) { self.reply = .describeStatement($0) }
-    case .extended(.describe(.portal(let name)), _):
+    case .describePortal(let name):
       reply = .describePortal(try Descriptions.columns(ofPortal: name, in: session))
       return nil
-    case .extended(.execute(let name, let maxRows), let syncFollows):
+    case .execute(let name, let maxRows, let syncFollows):
       isAdmitted = false
-      return try startExecute(name, maxRows: maxRows, syncFollows: syncFollows, sink, session)
-    case .extended(.close(let target), _):
+      return try startExecute(name, maxRows: maxRows, syncFollows: syncFollows, requester, session)
+    case .closeStatement(let name):
       reply = .close
-      switch target {
-      case .statement(let name): session.forget(statement: name)
-      case .portal(let name): session.portals.close(name)
-      }
+      session.forget(statement: name)
+      return nil
+    case .closePortal(let name):
+      reply = .close
+      session.portals.close(name)
       return nil
     case .sync:
       isAdmitted = false
@@ -108,7 +109,7 @@ final class RequestRun: @unchecked Sendable {
   }
 
   private func startExecute(
-    _ name: String, maxRows: Int, syncFollows: Bool, _ sink: any ResultSink, _ session: isolated SQLSession
+    _ name: String, maxRows: Int, syncFollows: Bool, _ requester: Requester, _ session: isolated SQLSession
   ) throws(SQLError) -> Wait? {
     guard let portal = session.portals[name] else {
       // A failure drops the portals of its transaction.
@@ -119,14 +120,18 @@ final class RequestRun: @unchecked Sendable {
     session.messageCame(portal.clientText)
     if portal.isDone { throw SQLError(.objectNotInPrerequisiteState, "portal \"\(name)\" cannot be run") }
     session.place = StatementPlace(isAlone: session.transaction == nil, isLast: syncFollows)
-    return try beginCall(PortalRun(executing: portal, rowsMax: maxRows > 0 ? maxRows : .max, sink: sink), session)
+    let run = PortalRun(executing: portal, rowsMax: maxRows > 0 ? maxRows : .max, sink: requester.sink)
+    return try beginCall(run, requester, session)
   }
 
   // MARK: Statements
 
-  private func beginCall(_ run: PortalRun, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    let meter = MeteredCall(of: run.portal, isLast: session.place.isLast, in: session)
-    call = (run, meter)
+  private func beginCall(_ run: PortalRun, _ requester: Requester, _ session: isolated SQLSession) throws(SQLError)
+    -> Wait?
+  {
+    let meter = MeteredCall(of: run.portal, isLast: session.place.isLast, for: requester, in: session)
+    run.meter = meter
+    call = run
     do throws(SQLError) {
       return try meter.measuring { () throws(SQLError) in try run.begin(session) }
     } catch {
@@ -140,17 +145,18 @@ final class RequestRun: @unchecked Sendable {
   ) throws(SQLError) -> SessionReply? {
     var wait = first
     while wait == nil {
-      if let (run, meter) = call.take() {
-        meter.end(in: session, rows: run.rowCount)
-        if case .execute = reply { reply = .execute(run.outcome) }
+      if let run = call.take() {
+        run.meter?.end(in: session, rows: run.rowCount)
+        if case .execute = reply { return .execute(run.outcome) }
       }
-      guard !laterStatements.isEmpty else {
-        if case .query = reply { endQuery(session) }
-        return reply
+      guard case .query = reply else { return exchange(&reply, with: .sync) }
+      if laterStatements.isEmpty {
+        endQuery(session)
+        return .query
       }
       let portal = laterStatements.removeFirst()
       session.place = StatementPlace(isAlone: statementCount == 1, isLast: laterStatements.isEmpty)
-      wait = try beginCall(PortalRun(ofQuery: portal, sink: requester.sink), session)
+      wait = try beginCall(PortalRun(ofQuery: portal, sink: requester.sink), requester, session)
     }
     if let wait { startTask(for: wait, request, requester, session) }
     return nil
@@ -211,10 +217,10 @@ final class RequestRun: @unchecked Sendable {
     _ request: SessionRequest, _ requester: Requester, with error: SQLError, _ session: isolated SQLSession
   ) {
     let located = comment(of: request, session)?.located(error) ?? error
-    call.take()?.meter.end(in: session, rows: 0, failure: error.state)
+    call.take()?.meter?.end(in: session, rows: 0, failure: error.state)
     if case .query = request { endQuery(session) }
     // A Bind that follows must not run the statement before.
-    if case .extended(.parse("", _, _), _) = request { session.forget(statement: "") }
+    if case .parse("", _, _) = request { session.forget(statement: "") }
     pending = (request, requester)
     session.spawn { session in
       await session.fail(with: error)
@@ -228,11 +234,11 @@ final class RequestRun: @unchecked Sendable {
   /// The session has cut this comment off the client's text, so the position of an error lacks it.
   private func comment(of request: SessionRequest, _ session: isolated SQLSession) -> TraceComment? {
     switch request {
-    case .query(let sql), .extended(.parse(_, let sql, _), _): TraceComment(in: session.standardText(sql))
-    case .extended(.bind(let bind), _): session.prepared[commentOf: bind.statement]
-    case .extended(.describe(.statement(let name)), _): session.prepared[commentOf: name]
-    case .extended(.execute(let name, _), _): (portal ?? session.portals[name])?.comment
-    case .extended(.describe(.portal), _), .extended(.close, _), .sync: nil
+    case .query(let sql), .parse(_, let sql, _): TraceComment(in: session.standardText(sql))
+    case .bind(let bind): session.prepared[commentOf: bind.statement]
+    case .describeStatement(let name): session.prepared[commentOf: name]
+    case .execute(let name, _, _): (portal ?? session.portals[name])?.comment
+    case .describePortal, .closeStatement, .closePortal, .sync: nil
     }
   }
 }
@@ -241,8 +247,8 @@ extension SessionRequest {
   /// Whether it may be the first request of a statement.
   fileprivate var beginsStatement: Bool {
     switch self {
-    case .query, .extended(.parse, _), .extended(.bind, _), .extended(.execute, _): true
-    case .extended(.describe, _), .extended(.close, _), .sync: false
+    case .query, .parse, .bind, .execute: true
+    case .describeStatement, .describePortal, .closeStatement, .closePortal, .sync: false
     }
   }
 }

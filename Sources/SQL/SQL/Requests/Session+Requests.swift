@@ -1,3 +1,4 @@
+import Operations
 import Runtime
 import SessionState
 import Values
@@ -8,7 +9,9 @@ extension Session {
     async throws(SQLError) -> SessionReply
   {
     let result: Result<SessionReply, SQLError> = await withCheckedContinuation { continuation in
-      let requester = Requester(sink: sink, needsAdmission: needsAdmission) { continuation.resume(returning: $0) }
+      let requester = Requester(sink: sink, needsAdmission: needsAdmission, roundTrips: .current) {
+        continuation.resume(returning: $0)
+      }
       loop.execute {
         if let reply = self.begin(request, for: requester) { requester.resume(.success(reply)) }
       }
@@ -35,14 +38,14 @@ extension Session {
   }
 
   package func describe(statement: String) async throws(SQLError) -> StatementDescription {
-    guard case .describeStatement(let description) = try await send(.describe(.statement(statement))) else {
+    guard case .describeStatement(let description) = try await send(.describeStatement(statement)) else {
       preconditionFailure("Describe has the reply of another request")
     }
     return description
   }
 
   package func describe(portal: String) async throws(SQLError) -> [ResultColumn]? {
-    guard case .describePortal(let columns) = try await send(.describe(.portal(portal))) else {
+    guard case .describePortal(let columns) = try await send(.describePortal(portal)) else {
       preconditionFailure("Describe has the reply of another request")
     }
     return columns
@@ -51,18 +54,18 @@ extension Session {
   package func execute(portal: String, maxRows: Int, syncFollows: Bool, sink: any ResultSink) async throws(SQLError)
     -> ExecuteOutcome
   {
-    let request = SessionRequest.extended(.execute(portal: portal, maxRows: maxRows), syncFollows: syncFollows)
+    let request = SessionRequest.execute(portal: portal, maxRows: maxRows, syncFollows: syncFollows)
     guard case .execute(let outcome) = try await send(request, sink: sink) else {
       preconditionFailure("Execute has the reply of another request")
     }
     return outcome
   }
 
-  package func close(statement: String) async { _ = try? await send(.close(.statement(statement))) }
+  package func close(statement: String) async { _ = try? await send(.closeStatement(statement)) }
 
-  package func close(portal: String) async { _ = try? await send(.close(.portal(portal))) }
+  package func close(portal: String) async { _ = try? await send(.closePortal(portal)) }
 
-  package func sync() async throws(SQLError) { _ = try await send(.sync, sink: RowSink()) }
+  package func sync() async throws(SQLError) { try await send(.sync) }
 
   package func ready() async -> SessionReadiness {
     await withCheckedContinuation { continuation in loop.execute { continuation.resume(returning: self.readiness()) } }
@@ -71,7 +74,7 @@ extension Session {
   package func terminate() async { await terminate(.orderly) }
 
   @discardableResult
-  private func send(_ request: ExtendedRequest) async throws(SQLError) -> SessionReply {
-    try await send(.extended(request, syncFollows: false), sink: RowSink())
+  private func send(_ request: SessionRequest) async throws(SQLError) -> SessionReply {
+    try await send(request, sink: RowSink())
   }
 }

@@ -1,30 +1,24 @@
+import Operations
 import SessionState
 import Values
 
 /// What a client asks of its session.
-package enum SessionRequest: Sendable {
+package enum SessionRequest: Hashable, Sendable {
   /// A simple query. The statements before one that fails take effect as PostgreSQL's manual says (55.2.2.1).
   case query(String)
-  /// - Parameter syncFollows: whether the next message is known to be Sync. An Execute may then commit its implicit transaction.
-  case extended(ExtendedRequest, syncFollows: Bool)
-  /// Ends the implicit transaction of the requests since the last one.
-  case sync
-}
-
-/// The requests of the extended query protocol that end with an answer of their own.
-package enum ExtendedRequest: Hashable, Sendable {
   /// The session infers the type of a parameter whose OID is 0.
   case parse(name: String, sql: String, parameterTypes: [UInt32])
   case bind(BindRequest)
-  case describe(Target)
-  /// At most `maxRows` rows; 0 means all.
-  case execute(portal: String, maxRows: Int)
-  case close(Target)
-
-  package enum Target: Hashable, Sendable {
-    case statement(String)
-    case portal(String)
-  }
+  case describeStatement(String)
+  case describePortal(String)
+  /// - Parameters:
+  ///   - maxRows: 0 means all.
+  ///   - syncFollows: whether the next message is known to be Sync. The statement may then commit its implicit transaction.
+  case execute(portal: String, maxRows: Int, syncFollows: Bool)
+  case closeStatement(String)
+  case closePortal(String)
+  /// Ends the implicit transaction of the requests since the last one.
+  case sync
 }
 
 package struct BindRequest: Hashable, Sendable {
@@ -84,14 +78,18 @@ package final class Requester: Sendable {
   package let sink: any ResultSink
   /// Whether its statements wait in their database's queue when the node is busy.
   let needsAdmission: Bool
+  /// Counts the round trips of its statements. The session takes no samples of them then.
+  let roundTrips: RoundTripMeter?
   /// Gets the end of a request that has waited or failed, on the session's loop.
   package let resume: @Sendable (Result<SessionReply, SQLError>) -> Void
 
   package init(
-    sink: any ResultSink, needsAdmission: Bool, resume: @escaping @Sendable (Result<SessionReply, SQLError>) -> Void
+    sink: any ResultSink, needsAdmission: Bool, roundTrips: RoundTripMeter? = nil,
+    resume: @escaping @Sendable (Result<SessionReply, SQLError>) -> Void
   ) {
     self.sink = sink
     self.needsAdmission = needsAdmission
+    self.roundTrips = roundTrips
     self.resume = resume
   }
 }

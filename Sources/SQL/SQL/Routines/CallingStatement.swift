@@ -25,8 +25,9 @@ extension CallingStatement {
 
 /// Runs the functions that a statement's executor calls.
 final class CallsOfStatement: SessionCalls {
-  /// The session keeps its open cursors, and these keep their executors.
-  private weak let session: SQLSession?
+  /// The session keeps its open cursors, and these keep their executors, until it ends. A weak reference would slow down each use
+  /// of the session.
+  private let session: SQLSession
   private let caller: CallingStatement
   private let versions: LockedVersions
   private let sink: any ResultSink
@@ -42,8 +43,7 @@ final class CallsOfStatement: SessionCalls {
   }
 
   func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum {
-    guard let session else { throw RunningStatement.Reason.userRequest.error }
-    return try await value(of: source, context, in: session)
+    try await value(of: source, context, in: session)
   }
 
   private func value(of source: SlotSource, _ context: EvaluationContext, in session: isolated SQLSession)
@@ -53,13 +53,11 @@ final class CallsOfStatement: SessionCalls {
   }
 
   func rows(of call: RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows {
-    guard let session else { throw RunningStatement.Reason.userRequest.error }
-    return try await session.rows(of: call, arguments, from: caller, sink: sink)
+    try await session.rows(of: call, arguments, from: caller, sink: sink)
   }
 
   func repeated(_ call: RoutineCall) -> (any RepeatedFunction)? {
-    guard let session, call.runsInMachine else { return nil }
-    return FunctionOfRows(call, from: caller, in: session, sink: sink)
+    call.runsInMachine ? FunctionOfRows(call, from: caller, in: session, sink: sink) : nil
   }
 
   func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32 {

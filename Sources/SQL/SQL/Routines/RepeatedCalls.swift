@@ -39,8 +39,7 @@ final class RepeatedCalls {
 final class FunctionOfRows: RepeatedFunction, @unchecked Sendable {
   // `@unchecked`: each call has ended before the next one begins.
 
-  /// The session keeps its open cursors, and these keep their functions.
-  private weak let session: SQLSession?
+  private let session: SQLSession
   private let call: RoutineCall
   private let caller: CallingStatement
   private let sink: any ResultSink
@@ -54,7 +53,7 @@ final class FunctionOfRows: RepeatedFunction, @unchecked Sendable {
   }
 
   func valueAtOnce(for arguments: Row) -> Datum? {
-    guard let session, let site, calls.isReady(for: site) else { return nil }
+    guard let site, calls.isReady(for: site) else { return nil }
     if site.skips(arguments) { return .null }
     let frame = RoutineFrame(site, arguments, sink: sink)
     guard let stop = calls.begin(frame, for: session) else { return frame.result ?? .null }
@@ -63,8 +62,7 @@ final class FunctionOfRows: RepeatedFunction, @unchecked Sendable {
   }
 
   func value(for arguments: Row) async throws(SQLError) -> Datum {
-    guard let session else { throw RunningStatement.Reason.userRequest.error }
-    return try await value(for: arguments, in: session)
+    try await value(for: arguments, in: session)
   }
 
   private func value(for arguments: Row, in session: isolated SQLSession) async throws(SQLError) -> Datum {

@@ -59,9 +59,11 @@ final class AdvisoryLocks {
 
   /// Whether others may have been given some of them, as this node was cut off for too long.
   var areLost: Bool {
-    holds.values.contains { hold in
-      hold.exclusive.transactions.contains { $0.hasLostLocks } || hold.shared.transactions.contains { $0.hasLostLocks }
-    }
+    !isEmpty
+      && holds.values.contains { hold in
+        hold.exclusive.transactions.contains { $0.hasLostLocks }
+          || hold.shared.transactions.contains { $0.hasLostLocks }
+      }
   }
 
   /// - Returns: false where another session has the lock and `tryLock` does not wait.
@@ -158,7 +160,7 @@ final class AdvisoryLocks {
 
   /// Whether some of them go with the transaction.
   var hasThoseOfTransaction: Bool {
-    holds.values.contains { $0.exclusive.takenByTransaction != nil || $0.shared.takenByTransaction != nil }
+    !isEmpty && holds.values.contains { $0.exclusive.takenByTransaction != nil || $0.shared.takenByTransaction != nil }
   }
 
   /// Lets go of what the session's transaction has taken after the first `count` locks: all of it at its end.

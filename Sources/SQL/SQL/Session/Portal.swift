@@ -81,6 +81,9 @@ final class Portal {
     return taken == nil ? nil : shown
   }
 
+  /// Whether it is known to have no more rows.
+  var isAtEnd: Bool { scrolled == nil && rows?.isAtEnd == true }
+
   /// The same without waiting, and with no rows at the end.
   /// - Returns: nil unless all rows are in memory.
   func takeListed(_ count: Int) -> [Row]? { scrolled == nil ? rows?.takeListed(count) : nil }
@@ -88,7 +91,8 @@ final class Portal {
 
 /// Rows that a portal has yet to send, in pieces as the client asks for them.
 final class PortalRows {
-  private var cursor: any Operator
+  /// Nil where `waiting` has all rows that are left.
+  private var cursor: (any Operator)?
   private var transaction: (any Transaction)?
   /// Gives the transaction the query's snapshot back. In `READ COMMITTED`, other statements take their own between two fetches.
   private var resumeQuery: (@Sendable () -> Void)?
@@ -125,6 +129,16 @@ final class PortalRows {
     self.tagName = tagName
     self.count = count
   }
+
+  /// Rows that are all there need no snapshot.
+  init(_ listed: ListedRows, tagName: CommandTag, count: Int?) {
+    if case .rows(let rows) = listed.next() { waiting = rows[...] }
+    limits = nil
+    self.tagName = tagName
+    self.count = count
+  }
+
+  fileprivate var isAtEnd: Bool { cursor == nil && waiting.isEmpty }
 
   /// Fetches all that is left, so that nothing that happens from now on can show in it.
   /// What `work_mem` does not hold goes to files.
@@ -194,11 +208,7 @@ final class PortalRows {
     return takeWaiting(count)
   }
 
-  fileprivate func takeListed(_ count: Int) -> [Row]? {
-    guard let listed = cursor as? ListedRows else { return nil }
-    if waiting.isEmpty, case .rows(let rows) = listed.next() { waiting = rows[...] }
-    return takeWaiting(count)
-  }
+  fileprivate func takeListed(_ count: Int) -> [Row]? { cursor == nil ? takeWaiting(count) : nil }
 
   private func takeWaiting(_ count: Int) -> [Row] {
     if waiting.isEmpty { return [] }
@@ -212,7 +222,7 @@ final class PortalRows {
   private func next(_ count: Int) async throws(SQLError) -> [Row]? {
     try await runQuery { () throws(SQLError) in
       (cursor as? LockingCursor)?.willFetch(count)
-      return try await cursor.nextRows()
+      return try await cursor?.nextRows()
     }
   }
 

@@ -18,7 +18,9 @@ extension SQLSession {
   var catalog: CatalogSnapshot { transaction?.data?.catalog ?? dataPlane.catalog }
 
   /// How values are written and read, with the names of catalog objects as the session sees them now.
-  var formatSettings: FormatSettings {
+  var formatSettings: FormatSettings { formatSettings(in: catalog) }
+
+  private func formatSettings(in catalog: CatalogSnapshot) -> FormatSettings {
     knownNames.format(in: catalog, changeCount: settings.changeCount, temporarySchema: temporarySchema) {
       var format = settings.format
       format.names = ObjectNames(SessionNames(names, settings: settings))
@@ -58,10 +60,14 @@ extension SQLSession {
 
   /// The statement's plan; made anew if its basis or the settings have changed.
   func plan(of statement: CachedStatement) throws(SQLError) -> StatementPlan {
-    carryOver(statement)
+    try plan(of: statement, at: catalog.version)
+  }
+
+  private func plan(of statement: CachedStatement, at version: UInt64) throws(SQLError) -> StatementPlan {
+    if statement.catalogVersion != version { carryOver(statement) }
     let data = transaction?.data
     return try statement.plan(
-      in: bindingContext(), catalogVersion: catalog.version,
+      in: bindingContext(), catalogVersion: version,
       viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: planGeneration, clock: clock
     ) { given, context throws(SQLError) in try texts.sharedPlan(of: statement, given: given, in: context, self) }
   }
@@ -85,11 +91,12 @@ extension SQLSession {
     try requireNotFailed(statement)
     routines.doubtEnvironment()
     beginImplicitTransaction()
-    SessionStatistics.complete(in: self)
     try takeReadTime(of: statement)
     // Names mean what they meant then, so that a table can be read that was dropped since.
     if readTime != nil, case .select = statement.statement.syntax { try beginData() }
-    let plan = if let long { long } else { try plan(of: statement) }
+    let catalog = catalog
+    if !catalog.tablespaces.isEmpty { SessionStatistics.complete(in: self) }
+    let plan = if let long { long } else { try plan(of: statement, at: catalog.version) }
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
     if plan.rowAccess != .none { try requireLockedNames() }
     let parameters = plan.explainsGenericPlan ? [] : parameters
@@ -97,12 +104,15 @@ extension SQLSession {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
     statement.willRun(in: settings.format.timeZone)
-    let execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
+    let execution = Execution(
+      plan: plan, statement: statement, executor: sharingExecutor(evaluation(parameters: parameters, in: catalog)))
     if let frame = routines.frames.last {
       renewSnapshot(of: frame, for: execution)
-      execution.executor.beginning = frame.beginning
+      execution.leaderExecutor.beginning = frame.beginning
     }
-    if plan.runsRoutines, execution.executor.beginning == nil { execution.executor.beginning = writtenSoFar }
+    if plan.runsRoutines, execution.leaderExecutor.beginning == nil {
+      execution.leaderExecutor.beginning = writtenSoFar
+    }
     return execution
   }
 
@@ -115,30 +125,43 @@ extension SQLSession {
     try transaction.lockedNames.requireSame(in: catalog)
   }
 
-  func evaluation(parameters: [Datum]) -> EvaluationContext {
+  func evaluation(parameters: [Datum]) -> EvaluationContext { evaluation(parameters: parameters, in: catalog) }
+
+  private func evaluation(parameters: [Datum], in catalog: CatalogSnapshot) -> EvaluationContext {
     let session = SessionContext(
-      statementTime: statementTime, transactionTime: transaction?.startTime ?? statementTime, settings: formatSettings)
+      statementTime: statementTime, transactionTime: transaction?.startTime ?? statementTime,
+      settings: formatSettings(in: catalog))
     return EvaluationContext(session, parameters: parameters, sources: sources)
   }
 
   func executor(parameters: [Datum], isTimed: Bool = true) -> Executor {
-    var limits = self.limits.execution
-    limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
+    var executor = sharingExecutor(evaluation(parameters: parameters), isTimed: isTimed)
+    executor.forgetCommonRows()
+    return executor
+  }
+
+  /// An executor that has no place of its own for rows of `WITH` yet.
+  private func sharingExecutor(_ evaluation: EvaluationContext, isTimed: Bool = true) -> Executor {
+    if lastExecutor?.session.has(settings) != true { lastExecutor = newExecutor() }
+    guard var executor = lastExecutor else { preconditionFailure("a session has no executor") }
+    executor.evaluation = evaluation
+    if isTimed { executor.deadline = statementDeadline() }
     // Without tablespaces no rule forbids any place.
     if !dataPlane.catalog.tablespaces.isEmpty {
-      limits.spillSpace = limits.spillSpace.map(SpillSpace.init(notingSourcesIn:))
+      executor.limits.spillSpace = executor.limits.spillSpace.map(SpillSpace.init(notingSourcesIn:))
     }
-    let shared =
-      sharedWithExecutors.flatMap { $0.has(settings) ? $0 : nil }
-      ?? Executor.Session(
-        dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard)
-    sharedWithExecutors = shared
-    var executor = Executor(
-      session: shared,
-      evaluation: evaluation(parameters: parameters),
-      deadline: isTimed ? statementDeadline() : nil, limits: limits, sequenceValues: sequenceValues)
     if let statistics = transaction?.statistics { executor.ownStatistics = statistics }
     return executor
+  }
+
+  private func newExecutor() -> Executor {
+    var limits = self.limits.execution
+    limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
+    let shared = Executor.Session(
+      dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard)
+    return Executor(
+      session: shared, evaluation: evaluation(parameters: []), deadline: nil, limits: limits,
+      sequenceValues: sequenceValues)
   }
 
   func statementDeadline() -> Deadline? {
@@ -171,7 +194,7 @@ extension SQLSession {
   /// Gives an execution the plan for its values.
   @discardableResult
   func optimize(_ execution: Execution) async throws(SQLError) -> PlannedStatement {
-    execution.follow(try await planned(execution.plan, of: execution.statement, execution.executor.evaluation))
+    execution.follow(try await planned(execution.plan, of: execution.statement, execution.evaluation))
   }
 
   var situation: SessionSituation {

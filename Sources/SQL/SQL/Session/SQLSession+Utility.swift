@@ -94,8 +94,6 @@ extension SQLSession {
       tables = try await maintained(relations.isEmpty ? catalog.sortedTables : tables, by: command, sink)
       if analyzes { try await SessionStatistics.analyze(tables, in: self) }
       return .command(tag: command)
-    case .transaction(let transaction):
-      return .command(tag: try await TransactionCommands.run(transaction, in: self, sink: sink))
     case .lockTables(let relations, let mode, let isNoWait):
       try await LockCommand.run(relations, mode: mode, isNoWait: isNoWait, execution, in: self, sink: sink)
       return .command(tag: "LOCK TABLE")
@@ -139,7 +137,7 @@ extension SQLSession {
       return .command(tag: "DO")
     case .refused(let error): throw error
     case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)
-    case .call, .select, .insert, .update, .delete, .merge, .explain:
+    case .call, .select, .insert, .update, .delete, .merge, .explain, .transaction:
       throw SQLError(.internalError, "a statement that should have a plan")
     }
   }

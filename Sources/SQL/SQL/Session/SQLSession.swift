@@ -66,8 +66,8 @@ package actor SQLSession: Session, LoopActor {
   let texts: SessionTexts
   let sharedPlans: SharedPlans
   let knownNames: KnownNames
-  /// Made anew when the settings are others.
-  var sharedWithExecutors: Executor.Session?
+  /// Executions share its state until they change it. Made anew when the settings are others.
+  var lastExecutor: Executor?
   var counts = SessionCounts(sessions: 1, open: 1)
   let spills = SpillMeter()
   let sizes = RelationSizes()

@@ -68,7 +68,7 @@ package struct IdleLimit: Hashable, Sendable {
 /// client has room for more, so a slow reader slows the statement. Calls throw when the client is gone.
 ///
 /// The session makes the calls that do not wait on its loop.
-package protocol ResultSink: Sendable {
+package protocol ResultSink: AnyObject, Sendable {
   /// The columns of the rows that follow (simple query only).
   func columns(_ columns: [ResultColumn])
   /// Rows, in the session's current output settings.

@@ -68,10 +68,10 @@ extension SQLSession {
   /// - Returns: 53000 where the database's queue is full; 57014 after a cancel or a timeout.
   func awaitAdmission(of request: SessionRequest) async -> SQLError? {
     switch request {
-    case .query(let sql), .extended(.parse(_, let sql, _), _): messageCame(sql)
-    case .extended(.bind(let bind), _): messageCame(prepared[bind.statement]?.text ?? "")
-    case .extended(.execute(let name, _), _): messageCame(portals[name]?.clientText ?? "")
-    case .extended(.describe, _), .extended(.close, _), .sync: break
+    case .query(let sql), .parse(_, let sql, _): messageCame(sql)
+    case .bind(let bind): messageCame(prepared[bind.statement]?.text ?? "")
+    case .execute(let name, _, _): messageCame(portals[name]?.clientText ?? "")
+    case .describeStatement, .describePortal, .closeStatement, .closePortal, .sync: break
     }
     // A timeout must not keep a client from ending its transaction.
     let timeout = rank == .new ? UInt64(settings.statementTimeoutMilliseconds) : 0

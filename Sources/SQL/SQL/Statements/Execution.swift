@@ -1,18 +1,45 @@
 import Executor
+import Expressions
+import Operations
 import Plan
 
 /// One run of a statement. Starting it gives it the values of its slots, its optimized plan and its transaction.
 final class Execution {
   var plan: StatementPlan
   let statement: CachedStatement
-  var executor: Executor
+  /// Enough for a statement that a leader runs. It may share its rows of `WITH` with other executions, so no operator may get it.
+  var leaderExecutor: Executor
+  private var hasOwnRows = false
   /// Set once the optimizer has run. `plan` is its plan then.
   private(set) var planned: PlannedStatement?
 
   init(plan: StatementPlan, statement: CachedStatement, executor: Executor) {
     self.plan = plan
     self.statement = statement
-    self.executor = executor
+    leaderExecutor = executor
+  }
+
+  var evaluation: EvaluationContext { leaderExecutor.evaluation }
+
+  var executor: Executor {
+    _read {
+      takeOwnRows()
+      yield leaderExecutor
+    }
+    _modify {
+      takeOwnRows()
+      yield &leaderExecutor
+    }
+  }
+
+  private func takeOwnRows() {
+    if !exchange(&hasOwnRows, with: true) { leaderExecutor.forgetCommonRows() }
+  }
+
+  /// Rows of `WITH` that were read before are of an older snapshot.
+  func beginAttempt(in transaction: (any Transaction)?) {
+    leaderExecutor.transaction = transaction
+    hasOwnRows = false
   }
 
   @discardableResult

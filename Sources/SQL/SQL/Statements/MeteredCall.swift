@@ -26,10 +26,7 @@ package struct SlowStatement: Sendable {
 
 /// One call of a client's statement. It counts the call for the metrics and `pg_stat_statements`, traces it, and logs it if it is slow.
 struct MeteredCall {
-  private let statement: CachedStatement
-  /// What the client has sent, where the statement stands for many texts.
-  private let sentText: String?
-  private let comment: TraceComment?
+  private let portal: Portal
   private let role: RoleID
   private let rank: AdmissionQueue.Rank
   private let beganNanoseconds: UInt64
@@ -38,27 +35,31 @@ struct MeteredCall {
   private var span: TraceSpan?
   /// Nil for most calls: counting costs a short statement some per cent of its time.
   private var roundTrips: RoundTripMeter?
+  /// Whether `roundTrips` counts this call alone.
+  private var isSampled = false
 
   /// A prepared statement counts its round trips at its first call, and at one in so many.
   private static let sampledCalls = 16
 
   /// - Parameter isLast: whether no other statement can follow in its implicit transaction.
-  init(of portal: Portal, isLast: Bool, in session: isolated SQLSession) {
-    statement = portal.statement
-    sentText = portal.sentText
-    comment = portal.comment
+  init(of portal: Portal, isLast: Bool, for requester: Requester, in session: isolated SQLSession) {
+    let statement = portal.statement
+    self.portal = portal
     isNewCall = portal.rows == nil
     rank = session.rankAtLeaders(of: statement.kind)
     role = session.settings.role
     beganNanoseconds = session.clock.monotonicNanoseconds()
     if let trace = session.trace {
       let parent = session.settings.traceParent
-      let given = comment?.context(at: beganNanoseconds, setting: parent) ?? parent
+      let given = portal.comment?.context(at: beganNanoseconds, setting: parent) ?? parent
       span = trace.begin(statement, under: given, in: session.transaction, isLast: isLast)
     }
-    guard isNewCall, statement.callCount % Self.sampledCalls == 0 else { return }
+    roundTrips = requester.roundTrips
+    guard roundTrips == nil, isNewCall, statement.callCount % Self.sampledCalls == 0 else { return }
     // EXPLAIN ANALYZE has a meter of its own.
-    if case .explain = statement.statement.syntax {} else { roundTrips = RoundTripMeter() }
+    if case .explain = statement.statement.syntax { return }
+    roundTrips = RoundTripMeter()
+    isSampled = true
   }
 
   /// Runs the statement up to its first wait.
@@ -90,7 +91,7 @@ struct MeteredCall {
   func end(in session: isolated SQLSession, rows: Int, failure: SQLState? = nil) {
     let nanoseconds = session.clock.monotonicNanoseconds() &- beganNanoseconds
     session.counts.activeNanoseconds &+= nanoseconds
-    var counted = statement
+    var counted = portal.statement
     var hasRow = failure == nil
     if counted.kind == .other {
       switch counted.statement.syntax {
@@ -103,10 +104,10 @@ struct MeteredCall {
     let normalized = counted.normalized
     let key = StatementTotals.Key(id: normalized.id, role: role, database: session.facts.database)
     if hasRow {
-      if isNewCall { statement.callCount &+= 1 }
+      if isNewCall { portal.statement.callCount &+= 1 }
       session.meter.count(
         counted.kind, key, text: normalized.text, nanoseconds: nanoseconds, rows: rows,
-        roundTrips: roundTrips?.count, isNewCall: isNewCall)
+        roundTrips: isSampled ? roundTrips?.count : nil, isNewCall: isNewCall)
     } else if isNewCall {
       session.meter.count(counted.kind, nanoseconds: nanoseconds)
     }
@@ -122,11 +123,12 @@ struct MeteredCall {
 
   /// Constants are values of rows. Once there are tablespaces, a rule may forbid storing them on this node.
   private func loggedText(in catalog: CatalogSnapshot) -> String {
-    let text = sentText.flatMap { try? SQLParser.parse($0).statements.first?.text } ?? statement.statement.text
+    let statement = portal.statement
+    let text = portal.sentText.flatMap { try? SQLParser.parse($0).statements.first?.text } ?? statement.statement.text
     guard catalog.tablespaces.isEmpty, text.utf8.count <= NormalizedStatement.textBytesMax else {
       return statement.normalized.text
     }
-    return SQLParser.redacted(text) + (comment?.removedText ?? "")
+    return SQLParser.redacted(text) + (portal.comment?.removedText ?? "")
   }
 }
 

@@ -21,6 +21,8 @@ final class PlannedStatement: Sendable {
   /// For `EXPLAIN`, that of the statement which it explains.
   let shape: StatementShape
   let writePlan: WritePlan?
+  /// Whether it changes rows, and needs a transaction for that.
+  let writesInSteps: Bool
   let homeKey: HomeKey?
   let leaderQuery: LeaderQuery?
   /// The plan for executions that find their rows in this node's region, and what that one relies on.
@@ -48,6 +50,7 @@ final class PlannedStatement: Sendable {
         explained ?? plan, isCheap: explained?.isCheap(in: context.catalog) ?? isCheap, in: context.catalog)
     }
     writePlan = explained == nil ? write : nil
+    writesInSteps = plan.changesRows && CompiledWrites.of(plan).takesSteps(in: context.catalog)
     // A home makes its own plan, which a snapshot of one region would not cover.
     homeKey = context.optimizes && write == nil && near == nil && nearLookups.isEmpty ? HomeKey(explained ?? plan) : nil
     if case .select(let query) = plan.body, let tree = query.tree, let place {

@@ -31,24 +31,9 @@ struct SlotValues {
   static func filled(
     _ execution: Execution, hasSnapshot: Bool = false, in session: isolated SQLSession, sink: any ResultSink
   ) async throws(SQLError) -> Executor {
-    let executor = try await filled(
+    var executor = try await filled(
       execution.plan.slots, of: execution.executor, hasSnapshot: hasSnapshot, in: session, sink: sink)
-    return attached(executor, for: execution.plan, session, sink)
-  }
-
-  /// The same where no slot needs the session. The operators give these their values.
-  static func withOuterColumns(_ execution: Execution, in session: isolated SQLSession, sink: any ResultSink)
-    -> Executor
-  {
-    let parameters = execution.executor.evaluation.parameters + Row(nulls: execution.plan.slots.count)
-    return attached(execution.executor.with(parameters: parameters), for: execution.plan, session, sink)
-  }
-
-  private static func attached(
-    _ filled: Executor, for plan: StatementPlan, _ session: isolated SQLSession, _ sink: any ResultSink
-  ) -> Executor {
-    var executor = filled
-    if plan.writes { executor.evaluation = followingSettings(of: session, executor.evaluation) }
+    if execution.plan.writes { executor.evaluation = followingSettings(of: session, executor.evaluation) }
     session.attachValues(to: &executor, sink: sink)
     return executor
   }

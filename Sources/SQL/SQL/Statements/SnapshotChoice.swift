@@ -22,7 +22,7 @@ enum SnapshotChoice {
     _ execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
   ) -> Bool {
     if session.routines.keepsSnapshot || planned.callsStableFunctionForRows { return false }
-    data.beginStatement { [catalog = session.catalog, context = execution.executor.evaluation] in
+    data.beginStatement { [catalog = session.catalog, context = execution.evaluation] in
       planned.keys(in: catalog, context)
     }
     return true
@@ -53,7 +53,7 @@ enum SnapshotChoice {
     if session.routines.regionalAttempt == .failed { return nil }
     let plan = execution.plan
     let catalog = session.catalog
-    let context = execution.executor.evaluation
+    let context = execution.evaluation
     let isolation = data.options.isolation
     let mayMiss =
       switch isolation {

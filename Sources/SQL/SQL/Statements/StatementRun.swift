@@ -49,11 +49,11 @@ final class StatementRun {
     async throws(SQLError) -> StatementResult
   {
     let run = StatementRun(execution, sink: sink)
-    guard let wait = run.begin(session) else { return run.result }
+    guard let wait = run.begin(session) else { return run.takeResult() }
     return try await run.finish(after: wait, session)
   }
 
-  /// - Returns: nil once there is a `result`. Otherwise the caller passes the wait to `finish`, which also throws each error.
+  /// - Returns: nil where `takeResult` has the result. Otherwise the caller passes the wait to `finish`, which also throws each error.
   func begin(_ session: isolated SQLSession) -> Wait? {
     do throws(SQLError) { return try fillSlots(session) } catch {
       return Wait { () throws(SQLError) in throw error }
@@ -67,11 +67,11 @@ final class StatementRun {
         next = try await restart(after: error, session)
       }
     }
-    return result
+    return takeResult()
   }
 
-  var result: StatementResult {
-    guard let outcome else { preconditionFailure("a statement has ended without a result") }
+  func takeResult() -> StatementResult {
+    guard let outcome = outcome.take() else { preconditionFailure("a statement has ended without a result") }
     return outcome
   }
 
@@ -91,19 +91,20 @@ final class StatementRun {
   // MARK: Before the attempts
 
   private func fillSlots(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    if let standIn = session.standIn, case .utility(let syntax) = execution.plan.body {
+    let execution = execution
+    let plan = execution.plan
+    if let standIn = session.standIn, case .utility(let syntax) = plan.body {
       guard case .notify = syntax else { throw standIn.decline() }
     }
     if RegionalAttempt.suits(execution, in: session) {
-      return whole { () throws(SQLError) in
-        try await RegionalAttempt.run(self.execution, in: session, sink: self.sink)
-      }
+      return whole { () throws(SQLError) in try await RegionalAttempt.run(execution, in: session, sink: self.sink) }
     }
     session.passOnLockTimeout()
-    let plan = execution.plan
     if plan.slots.isEmpty || plan.explainsGenericPlan { return try optimize(session) }
-    guard plan.hasSessionSlots else {
-      execution.executor = SlotValues.withOuterColumns(execution, in: session, sink: sink)
+    guard plan.hasSessionSlots || !plan.isPlainQuery else {
+      // The operators give these slots their values.
+      let parameters = execution.evaluation.parameters + Row(nulls: plan.slots.count)
+      execution.leaderExecutor.evaluation = execution.evaluation.with(parameters: parameters)
       return try optimize(session)
     }
     return Wait { [self] () throws(SQLError) in
@@ -120,12 +121,17 @@ final class StatementRun {
   }
 
   private func optimize(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    switch execution.plan.body {
-    case .utility(.transaction(.begin(let tag, let options))):
-      if session.routines.isRestricted { try RestrictedOperation.admit(execution.statement.statement.syntax) }
+    let execution = execution
+    let bound = execution.plan
+    switch bound.body {
+    case .utility(.transaction(let command)):
+      if session.routines.isRestricted { try RestrictedOperation.admit(.transaction(command)) }
+      // Its effects must not go when a later statement begins anew.
+      if session.transaction?.data != nil { session.transaction?.noteStatement() }
+      let readTime = execution.statement.statement.readTime
+      let (tag, wait) = try TransactionCommands.run(command, asOf: readTime, in: session, sink: sink)
       outcome = .command(tag: tag)
-      return try TransactionCommands.begin(
-        options, asOf: execution.statement.statement.readTime, in: session, sink: sink)
+      return wait
     case .utility(let syntax):
       return whole { () throws(SQLError) in
         try await Self.runUtility(syntax, self.execution, in: session, sink: self.sink)
@@ -135,9 +141,10 @@ final class StatementRun {
       return whole { () throws(SQLError) in try await Self.runCall(self.execution, in: session, sink: self.sink) }
     case .select, .insert, .change, .explain: session.transaction?.noteQuery()
     }
-    let quick = session.quickPlan(execution.plan, of: execution.statement, execution.executor.evaluation)
-    general = quick.map(execution.follow)
-    if quick != nil, !session.portals.hasRows { return try beginAttempts(session) }
+    if let quick = session.quickPlan(bound, of: execution.statement, execution.evaluation) {
+      general = execution.follow(quick)
+      if !session.portals.hasRows { return try beginAttempts(session) }
+    }
     return Wait { [self] () throws(SQLError) in
       if general == nil { general = try await session.optimize(execution) }
       try await session.portals.keepRows(from: execution.plan, in: session.transaction?.data)
@@ -221,14 +228,12 @@ final class StatementRun {
     throws(SQLError) -> Wait?
   {
     precondition(attempt == nil, "an attempt begins within another one")
-    execution.executor.transaction = data
-    if execution.plan.writes { execution.executor.beginning = mark }
-    // What was read before is of an older snapshot.
-    execution.executor.forgetCommonRows()
+    execution.beginAttempt(in: data)
+    if execution.plan.writes { execution.leaderExecutor.beginning = mark }
     attempt = Attempt(
       data: data, mark: mark, catalogVersion: session.catalog.version,
       effects: StatementEffects(in: session, runsRoutines: execution.plan.runsRoutines))
-    let notesPartitions = data?.options.isolation == .serializable && planned.readsPartitions(execution.executor)
+    let notesPartitions = data?.options.isolation == .serializable && planned.readsPartitions(execution.leaderExecutor)
     guard let data, planned.near != nil || notesPartitions else {
       return try readOrWrite(session)
     }
@@ -246,13 +251,14 @@ final class StatementRun {
   }
 
   /// - Parameter result: has its first rows.
-  private func end(with result: StatementResult, _ session: isolated SQLSession) -> Wait? {
-    outcome = result
+  private func end(with result: consuming StatementResult, _ session: isolated SQLSession) -> Wait? {
+    let isComplete = result.isComplete
+    outcome = consume result
     guard let attempt, let transaction = session.transaction,
       attempt.data != nil || execution.plan.changesRows && transaction.data != nil
     else { return nil }
     transaction.noteStatement()
-    guard transaction.phase == .implicit, transaction.statementCount == 1, result.isComplete, session.mayCommitByItself
+    guard transaction.phase == .implicit, transaction.statementCount == 1, isComplete, session.mayCommitByItself
     else { return nil }
     // The only statement commits while it could still run again.
     return Wait { () throws(SQLError) in
@@ -309,6 +315,10 @@ final class StatementRun {
       }
       session.prepareWrites(of: &execution.executor, within: execution.planned, sink: sink)
       return Wait { [self] () throws(SQLError) in
+        if execution.executor.transaction == nil, planned.writesInSteps {
+          // Otherwise the first operator that needs the transaction would begin it, and build the others anew.
+          execution.executor.join(try await execution.executor.ownTransaction())
+        }
         let thread = execution.planned?.isCheap == true ? nil : session.queryLoop
         let done = try await execution.executor.execute(execution.plan, declined: declined, on: thread)
         return end(changing: done.affectedCount, inWith: done.countInWith, done.reader, session)
@@ -361,7 +371,10 @@ final class StatementRun {
   private var query: SelectPlan? { if case .select(let plan) = execution.plan.body { plan } else { nil } }
 
   private func queryHere(_ session: isolated SQLSession) -> Wait {
-    Wait { [self] () throws(SQLError) in
+    if !execution.plan.slots.isEmpty, execution.executor.calls == nil {
+      session.attachValues(to: &execution.executor, sink: sink)
+    }
+    return Wait { [self] () throws(SQLError) in
       guard let query else { throw SQLError(.internalError, "a statement that is no query") }
       return end(selecting: try await open(query, session), session)
     }
@@ -382,17 +395,17 @@ final class StatementRun {
   // MARK: At a leader
 
   private func writeAtLeader(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    guard let plan = execution.planned?.writePlan, plan.fits(execution.executor.transaction) else {
+    guard let plan = execution.planned?.writePlan, plan.fits(attempt?.data) else {
       return try take(nil, session)
     }
-    switch try session.step(of: plan, execution.executor.evaluation) {
+    switch try session.step(of: plan, execution.evaluation) {
     case .waits: return try take(nil, session)
     case .fails(let rows):
       declined = DeclinedWrite(rows: rows)
       return try take(nil, session)
     case .nothing: return try take(MutationResult.none, session)
     case .send(let write):
-      let outcome = execution.executor.runAtLeader(write, on: plan.table)
+      let outcome = execution.leaderExecutor.runAtLeader(write, on: plan.table)
       guard case .waits(let answer) = outcome else { return try take(outcome.result, of: write, plan, session) }
       return Wait { () throws(SQLError) in try self.take(try await answer(), of: write, plan, session) }
     }
@@ -417,7 +430,8 @@ final class StatementRun {
   }
 
   private func queryLeader(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    guard let query = execution.planned?.leaderQuery, let outcome = query.run(for: execution.executor) else {
+    let execution = execution
+    guard let query = execution.planned?.leaderQuery, let outcome = query.run(for: execution.leaderExecutor) else {
       return try take(.declined, of: nil, session)
     }
     guard case .waits(let answer) = outcome else { return try take(outcome, of: query, session) }
@@ -432,14 +446,14 @@ final class StatementRun {
       return attempt == nil ? try takeSnapshot(session) : queryHere(session)
     }
     for scan in query.program.scans { session.count(scan) }
-    return end(selecting: ListedRows(rows), session)
+    return end(with: .rows(ListedRows(rows), columns: execution.plan.columns, .select, count: nil), session)
   }
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
   private func open(_ plan: SelectPlan, _ session: isolated SQLSession) async throws(SQLError) -> any Operator {
     if execution.planned?.isLookup == true { return try await execution.executor.open(plan) }
     let mayStopEarly = execution.statement.reader != .client && plan.tree?.root.onlyReads == true
-    guard let planned = execution.planned, planned.beginsShort(execution.executor.evaluation) else {
+    guard let planned = execution.planned, planned.beginsShort(execution.evaluation) else {
       return QueryDriver(plan, execution.executor, on: session.queryLoop, mayStopEarly: mayStopEarly).rows
     }
     let driver = QueryDriver(
@@ -537,4 +551,9 @@ final class StatementRun {
     }
     general = try await session.optimize(execution)
   }
+}
+
+extension StatementPlan {
+  /// Whether it is a query that neither locks nor changes rows.
+  fileprivate var isPlainQuery: Bool { if case .select = body { !writes } else { false } }
 }

@@ -52,7 +52,7 @@ final class EventRunner {
               try await add(event)
             }
           }
-          try await statement.breathe()
+          if try statement.endsTurn() { await Task.yield() }
         }
         if !groups.isEmpty { try await runBatch() }
         try await knownActions?.endLevel()
