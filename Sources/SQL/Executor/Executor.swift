@@ -41,9 +41,9 @@ package struct Executor: Sendable {
       self.virtualTables = virtualTables
     }
 
-    /// - Parameter later: of the same session.
-    package func has(_ later: Settings) -> Bool {
-      settings.changeCount == later.changeCount && settings.currentCharacteristics == later.currentCharacteristics
+    /// Whether it has the settings that the same session has later.
+    package func hasSettings(changeCount: Int, characteristics: TransactionCharacteristics) -> Bool {
+      settings.changeCount == changeCount && settings.currentCharacteristics == characteristics
     }
   }
 

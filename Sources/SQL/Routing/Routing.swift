@@ -25,6 +25,15 @@ package enum Routing {
     }
   }
 
+  /// Whether a query goes to its leader without a transaction of the data plane. The leader then chooses its time. A block at
+  /// `READ COMMITTED` needs no transaction before it writes, as each of its queries has a time of its own.
+  package static func asksLeaderFirst(_ shape: StatementShape, in situation: SessionSituation) -> Bool {
+    guard shape.fitsLeaderQuery, !shape.looksInRegion, !situation.hasTransaction else { return false }
+    return situation.runsAlone
+      || situation.isInBlock && !situation.isInFunction && situation.isolation == .readCommitted
+        && situation.readsNewestAnywhere
+  }
+
   /// Whether a statement belongs to its session's transaction. The first query of a block fixes the snapshot, also one that reads no table.
   package static func joinsTransaction(_ access: StatementPlan.RowAccess, in situation: SessionSituation) -> Bool {
     access != .none || situation.isInBlock && situation.isolation > .readCommitted

@@ -4,6 +4,7 @@ import Schema
 package struct SessionSituation: Sendable {
   package var isolation = IsolationLevel.readCommitted
   package var isInBlock = false
+  package var isInFunction = false
   /// Whether the transaction is an implicit one, and nothing follows the statement there.
   package var endsTransaction = false
   /// Whether the data plane has a transaction of the session, and whether a statement has succeeded in it.
@@ -20,9 +21,9 @@ package struct SessionSituation: Sendable {
   package init() {}
 
   /// Whether the statement is a whole transaction that reads the present. One call of a leader then needs no other.
-  package var runsAlone: Bool {
-    endsTransaction && !hasEarlierStatement && !readsPast && !allowsStaleRows && !isHomeRegionOnly
-  }
+  package var runsAlone: Bool { endsTransaction && !hasEarlierStatement && readsNewestAnywhere }
+
+  var readsNewestAnywhere: Bool { !readsPast && !allowsStaleRows && !isHomeRegionOnly }
 }
 
 /// Where the rows of a statement that changes few of them are led.

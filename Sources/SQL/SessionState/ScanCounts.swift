@@ -3,7 +3,7 @@ import Schema
 import Synchronization
 
 /// One way in which a statement gets to rows.
-package struct Scan: Hashable, Sendable {
+package struct Scan: NumberHashed, Sendable {
   /// A table, or the relation of an index.
   package var relation: TableID
   /// Whether it reads all rows of a table or of a partition, in any order. Otherwise it uses the relation's key.
@@ -13,6 +13,8 @@ package struct Scan: Hashable, Sendable {
     self.relation = relation
     self.isSequential = isSequential
   }
+
+  package var hashedNumber: UInt64 { UInt64(relation.rawValue) }
 }
 
 /// Counts the scans that the statements of a node's sessions begin, for `pg_stat_user_tables` and `pg_stat_user_indexes`.

@@ -20,12 +20,12 @@ package struct Settings: Sendable {
   }
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
   package var format: FormatSettings { box.parts.format }
-  package var clientEncoding: ClientEncoding { box.parts.clientEncoding }
+  package private(set) var clientEncoding = ClientEncoding.utf8
   /// `search_path`, with `$user` and `pg_temp`.
   package var writtenPath: [String] { box.parts.writtenPath }
   package var searchPath: SearchPath { SearchPath(writtenPath, user: box.parts.roles.current.name) }
   package private(set) var statementTimeoutMilliseconds = 0
-  package var applicationName: String { box.parts.applicationName }
+  package private(set) var applicationName = ""
   package private(set) var workMemoryBytes = 65_536 << 10
   /// Nil where the client wants only errors.
   package private(set) var clientMinMessages: NoticeSeverity? = .notice
@@ -46,7 +46,7 @@ package struct Settings: Sendable {
   package private(set) var isHomeRegionOnly = false
   /// `apus.optimize`.
   package private(set) var optimizes = true
-  package var planning: PlanSettings { box.parts.planning }
+  package private(set) var planning = PlanSettings()
   /// Without it, a statement that policies would limit fails.
   package private(set) var appliesRowSecurity = true
   /// pg_dump sets it, so that it runs no query of a user's view.
@@ -436,7 +436,7 @@ package struct Settings: Sendable {
     _ = format.setIntervalStyle(current("intervalstyle"))
     if let zone = SettingParser.timeZone(current("timezone")) { format.timeZone = zone }
     if current("client_encoding") != clientEncoding.name {
-      parts.clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
+      clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
     }
     convertsText = clientEncoding.converts
     format.search = SearchSettings(current)
@@ -445,7 +445,7 @@ package struct Settings: Sendable {
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex
     parts.format = format
     isReplica = current("session_replication_role") == "replica"
-    parts.applicationName = current("application_name")
+    applicationName = current("application_name")
     statementTimeoutMilliseconds = SettingParser.base(current("statement_timeout"), .milliseconds)
     workMemoryBytes = 1024 * SettingParser.base(current("work_mem"), .kilobytes)
     clientMinMessages =
@@ -475,7 +475,7 @@ package struct Settings: Sendable {
     defaultCharacteristics.set(.deferrable, to: current("default_transaction_deferrable"))
     appliesRowSecurity = current("row_security") != "off"
     optimizes = current("apus.optimize") != "off"
-    parts.planning = PlanSettings(reading: current)
+    planning = PlanSettings(reading: current)
     forbidsViews = current("restrict_nonsystem_relation_kind").hasPrefix("view")
   }
 
@@ -492,12 +492,9 @@ package struct Settings: Sendable {
     var beforeLocal: [String: String] = [:]
     var clauses = SettingClauses()
     var format = FormatSettings.standard
-    var clientEncoding = ClientEncoding.utf8
     var writtenPath: [String] = []
-    var applicationName = ""
     var readTime: String?
     var traceParent: TraceContext?
-    var planning = PlanSettings()
     var rules = RecentValues<BindingRules>()
     var bindings = RecentValues<Binding>()
   }

@@ -52,6 +52,24 @@ struct RoutingTests {
     #expect(routes(query, in: begun).first == .leaderQuery)
   }
 
+  @Test(
+    "A block's query needs no transaction only at READ COMMITTED, outside of functions and before the block has one")
+  func queryOfBlock() {
+    func asksFirst(_ change: (inout SessionSituation) -> Void = { _ in }) -> Bool {
+      var situation = SessionSituation()
+      situation.isInBlock = true
+      change(&situation)
+      return Routing.asksLeaderFirst(StatementShape(fitsLeaderQuery: true), in: situation)
+    }
+    #expect(asksFirst())
+    #expect(!asksFirst { $0.isolation = .repeatableRead })
+    #expect(!asksFirst { $0.isInFunction = true })
+    #expect(!asksFirst { $0.hasTransaction = true })
+    #expect(!asksFirst { $0.readsPast = true })
+    #expect(!asksFirst { $0.allowsStaleRows = true })
+    #expect(!asksFirst { $0.isHomeRegionOnly = true })
+  }
+
   @Test("The reason names all that keeps a statement in its session")
   func ties() {
     let route = routes(StatementShape(), home: .elsewhere([.openPortals, .temporaryTables]))

@@ -37,6 +37,19 @@ import Values
     #expect(test.plane.state.withLock { $0.reads.last?.selection.isOnePoint } == true)
   }
 
+  @Test("An Execute that a failed block refuses leaves its portal as it was")
+  func refusedExecute() async throws {
+    let test = try await filled()
+    let session = test.session
+    _ = await test.transcript("BEGIN")
+    try await session.parse(name: "q", sql: "SELECT n FROM t WHERE id = 3", parameterTypes: [])
+    try await session.bind(portal: "p", statement: "q", parameters: [], parameterFormats: [], resultFormats: [])
+    _ = await test.transcript("SAVEPOINT s; SELECT 1 / 0")
+    await #expect(throws: SQLError.self) { try await session.execute(portal: "p", maxRows: 0, sink: TranscriptSink()) }
+    _ = await test.transcript("ROLLBACK TO s")
+    #expect(await test.transcript("FETCH 1 FROM p") == "n:bigint\n30\nFETCH 1")
+  }
+
   @Test("A portal gives its rows in pieces, and ends with its transaction")
   func suspension() async throws {
     let test = try await filled()

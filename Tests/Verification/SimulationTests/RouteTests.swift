@@ -90,6 +90,19 @@ struct RouteTests {
     #expect(try follower.meter(of: "EXECUTE share (1)").count == usual)
   }
 
+  @Test(
+    "do not let a block go back in time behind its first read",
+    arguments: ["read_time = '-1s'", "read_staleness = '1s'"])
+  func afterRead(setting: String) throws {
+    let session = try OpenSession(on: 1, of: cluster)
+    cluster.world.advance(nanoseconds: 3_000_000_000)
+    try session.run("UPDATE plain SET n = 7")
+    try session.run("BEGIN READ ONLY")
+    #expect(try session.run("SELECT n FROM plain WHERE id = 1") == "7")
+    try session.run("SET LOCAL apus.\(setting)")
+    #expect(try session.run("SELECT n FROM plain WHERE id = 1") == "7")
+  }
+
   @Test("are those that EXPLAIN shows", arguments: ["VERBOSE", "VERBOSE, ANALYZE"])
   func explained(options: String) throws {
     let leader = try cluster.leaderOfTable("tickets")

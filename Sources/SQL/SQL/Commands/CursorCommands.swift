@@ -67,7 +67,7 @@ enum CursorCommands {
     }
     // A client has bound it, and not executed it yet.
     if portal.rows == nil, portal.columns != nil, !portal.isDone, !portal.isStarted {
-      try await PortalRun(executing: portal, rowsMax: 0, sink: sink).begin(session)?.finish()
+      try await PortalRun(portal, rowsMax: 0, sink: sink, meter: nil).begin(session)?.finish()
     }
     guard let rows = portal.rows else {
       throw SQLError(.objectNotInPrerequisiteState, "portal \"\(fetch.cursor)\" cannot be run")

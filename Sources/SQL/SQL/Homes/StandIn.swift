@@ -35,6 +35,8 @@ final class StandIn {
   ) async -> HomeReply? {
     defer {
       session.transaction = nil
+      // An open cursor would keep the session alive.
+      session.portals.closeAll()
       session.giveBackMemory()
     }
     guard let execution = try? await begin(sent, in: data, session),

@@ -33,9 +33,10 @@ enum PortalBinding {
       let empty = Portal(statement: statement, parameters: [], columns: nil)
       return session.portals.add(empty, as: bind.portal, at: session.statementTime)
     }
-    let plan = if let long { long } else { try session.plan(of: statement) }
+    let catalog = session.catalog
+    let plan = if let long { long } else { try session.plan(of: statement, at: catalog.version) }
     let values = try plan.values(
-      of: bind.parameters, bind.parameterFormats, named: bind.statement, session.formatSettings,
+      of: bind.parameters, bind.parameterFormats, named: bind.statement, session.format(in: catalog).value,
       session.settings.clientEncoding, now: session.fixTransactionTime(), lifted: lifted?.values)
     let memory = try memory(for: bind.parameters, session)
     let columns = try Descriptions.columns(of: statement, plan, in: session)?.formatted(bind.resultFormats)

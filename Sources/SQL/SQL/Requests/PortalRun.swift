@@ -7,7 +7,7 @@ import Values
 final class PortalRun {
   let portal: Portal
   /// Set for a client's own statement.
-  var meter: MeteredCall?
+  let meter: MeteredCall?
   private(set) var outcome = ExecuteOutcome.suspended
   private let sink: any ResultSink
   private let rowsMax: Int
@@ -17,31 +17,23 @@ final class PortalRun {
   private var unsent: ArraySlice<Row> = []
   private var takenCount = 0
 
-  init(executing portal: Portal, rowsMax: Int, sink: any ResultSink) {
+  /// - Parameter rowsMax: of an Execute; nil for a statement of a simple query.
+  init(_ portal: Portal, rowsMax: Int?, sink: any ResultSink, meter: consuming MeteredCall?) {
     self.portal = portal
-    self.rowsMax = rowsMax
+    self.rowsMax = rowsMax ?? .max
     self.sink = sink
-    isOfQuery = false
-  }
-
-  init(ofQuery portal: Portal, sink: any ResultSink) {
-    self.portal = portal
-    self.sink = sink
-    rowsMax = .max
-    isOfQuery = true
+    self.meter = meter
+    isOfQuery = rowsMax == nil
   }
 
   /// The rows that the statement has returned or changed.
   private(set) var rowCount = 0
 
   func begin(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    if let rows = portal.rows {
-      try session.requireNotFailed(portal.statement)
-      return try beginSending(rows, session)
-    }
+    try session.requireNotFailed(portal.statement)
+    if let rows = portal.rows { return try beginSending(rows, session) }
     portal.isStarted = true
     guard session.mustWait(toPlan: portal.statement) else { return try start(as: nil, session) }
-    try session.requireNotFailed(portal.statement)
     return Wait { () throws(SQLError) in
       try self.start(as: try await session.awaitPlan(of: self.portal.statement), session)
     }
@@ -104,8 +96,9 @@ final class PortalRun {
   private func send(_ rows: PortalRows, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
     while true {
       if !unsent.isEmpty {
-        unsent = unsent.dropFirst(
-          try sink.rows(unsent, columns: portal.columns ?? [], settings: session.formatSettings))
+        let format = session.format(in: session.catalog)
+        let count = try sink.rows(unsent, columns: portal.columns ?? [], settings: format.value)
+        unsent = count == unsent.count ? [] : unsent.dropFirst(count)
       }
       guard unsent.isEmpty else {
         return Wait { () throws(SQLError) in

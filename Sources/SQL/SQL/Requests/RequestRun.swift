@@ -120,17 +120,16 @@ final class RequestRun: @unchecked Sendable {
     session.messageCame(portal.clientText)
     if portal.isDone { throw SQLError(.objectNotInPrerequisiteState, "portal \"\(name)\" cannot be run") }
     session.place = StatementPlace(isAlone: session.transaction == nil, isLast: syncFollows)
-    let run = PortalRun(executing: portal, rowsMax: maxRows > 0 ? maxRows : .max, sink: requester.sink)
-    return try beginCall(run, requester, session)
+    return try beginCall(of: portal, rowsMax: maxRows > 0 ? maxRows : .max, requester, session)
   }
 
   // MARK: Statements
 
-  private func beginCall(_ run: PortalRun, _ requester: Requester, _ session: isolated SQLSession) throws(SQLError)
-    -> Wait?
+  private func beginCall(of portal: Portal, rowsMax: Int?, _ requester: Requester, _ session: isolated SQLSession)
+    throws(SQLError) -> Wait?
   {
-    let meter = MeteredCall(of: run.portal, isLast: session.place.isLast, for: requester, in: session)
-    run.meter = meter
+    let meter = MeteredCall(of: portal, isLast: session.place.isLast, for: requester, in: session)
+    let run = PortalRun(portal, rowsMax: rowsMax, sink: requester.sink, meter: meter)
     call = run
     do throws(SQLError) {
       return try meter.measuring { () throws(SQLError) in try run.begin(session) }
@@ -156,7 +155,7 @@ final class RequestRun: @unchecked Sendable {
       }
       let portal = laterStatements.removeFirst()
       session.place = StatementPlace(isAlone: statementCount == 1, isLast: laterStatements.isEmpty)
-      wait = try beginCall(PortalRun(ofQuery: portal, sink: requester.sink), requester, session)
+      wait = try beginCall(of: portal, rowsMax: nil, requester, session)
     }
     if let wait { startTask(for: wait, request, requester, session) }
     return nil

@@ -10,20 +10,22 @@ struct StatementTask {
   typealias Ending = @Sendable (isolated SQLSession, _ failure: SQLError?) -> Void
 
   /// That of the requests which the task sends to other nodes.
-  var pass: AdmissionPass?
+  private let pass: AdmissionPass?
   private let number: UInt64
   private var transactionTimer: (any ScheduledWork)?
 
   /// The task inherits the caller's task-local values.
   /// - Parameter span: the parent of the spans that the task begins.
   init(
-    for wait: Wait, isTimed: Bool = true, in span: TraceSpan?, of session: isolated SQLSession,
-    then ending: @escaping Ending
+    for wait: Wait, isTimed: Bool = true, with pass: AdmissionPass? = nil, in span: TraceSpan?,
+    of session: isolated SQLSession, then ending: @escaping Ending
   ) {
+    self.pass = pass
     let running = session.running
     let number = running.begin()
     if isTimed { session.startStatementTimer(for: number) }
-    let task = if let span { span.asCurrent { session.start(wait, ending) } } else { session.start(wait, ending) }
+    let task =
+      if let span { span.asCurrent { session.start(wait, pass, ending) } } else { session.start(wait, pass, ending) }
     running.started(number) { task.cancel() }
     self.number = number
     guard isTimed, let left = session.transactionNanosecondsLeft else { return }
@@ -43,17 +45,17 @@ struct StatementTask {
 }
 
 extension SQLSession {
-  fileprivate func start(_ wait: Wait, _ ending: @escaping StatementTask.Ending) -> Task<Void, Never> {
+  fileprivate func start(_ wait: Wait, _ pass: AdmissionPass?, _ ending: @escaping StatementTask.Ending) -> Task<
+    Void, Never
+  > {
     Task.immediate(executorPreference: loop) {
       Task.reserveFrames()
-      var failure: SQLError?
-      do throws(SQLError) {
-        var next: Wait? = wait
-        while let wait = next { next = try await wait.run() }
-      } catch {
-        failure = self.shown(error)
+      // Within a task, binding a value allocates nothing.
+      let failure = await AdmissionPass.$current.withValue(pass) { () -> SQLError? in
+        do throws(SQLError) { try await wait.finish() } catch { return self.shown(error) }
+        return nil
       }
-      self.afterTask { [failure] in ending($0, failure) }
+      self.afterTask { ending($0, failure) }
     }
   }
 

@@ -23,10 +23,11 @@ final class KnownNames {
   private var known: [(viewer: Viewer, names: CatalogNames)] = []
   private var lastFormat: Format?
 
-  private final class Format {
-    let catalog: CatalogSnapshot
-    let changeCount: Int
-    let temporarySchema: String?
+  /// A class, so that a caller can lend the settings without a copy.
+  final class Format {
+    fileprivate let catalog: CatalogSnapshot
+    fileprivate let changeCount: Int
+    fileprivate let temporarySchema: String?
     let value: FormatSettings
 
     init(_ value: FormatSettings, in catalog: CatalogSnapshot, changeCount: Int, temporarySchema: String?) {
@@ -60,15 +61,15 @@ final class KnownNames {
   ///   - changeCount: that of the session's settings.
   ///   - make: runs where one of the other arguments has changed.
   func format(in catalog: CatalogSnapshot, changeCount: Int, temporarySchema: String?, _ make: () -> FormatSettings)
-    -> FormatSettings
+    -> Format
   {
     if let last = lastFormat, last.catalog === catalog, last.changeCount == changeCount,
       last.temporarySchema == temporarySchema
     {
-      return last.value
+      return last
     }
-    let value = make()
-    lastFormat = Format(value, in: catalog, changeCount: changeCount, temporarySchema: temporarySchema)
-    return value
+    let format = Format(make(), in: catalog, changeCount: changeCount, temporarySchema: temporarySchema)
+    lastFormat = format
+    return format
   }
 }

@@ -3,7 +3,7 @@ import SessionState
 /// What a client was last told of the settings that it is told.
 struct ReportedSettings {
   private var values: [(name: String, value: String)]
-  private var changeCount: Int
+  private(set) var changeCount: Int
   private var builtInChangeCount: Int
 
   init(_ settings: Settings) {
@@ -14,7 +14,6 @@ struct ReportedSettings {
 
   /// Those that differ now. They count as told.
   mutating func takeChanges(of settings: Settings) -> [(name: String, value: String)] {
-    guard changeCount != settings.changeCount else { return [] }
     // An application may set a role and settings of its own in every transaction.
     let candidates =
       builtInChangeCount == settings.builtInChangeCount

@@ -62,7 +62,9 @@ extension SQLSession {
   }
 
   /// The reported settings that the client does not know yet. It counts as told.
-  func changedSettings() -> [(name: String, value: String)] { reported.takeChanges(of: settings) }
+  func changedSettings() -> [(name: String, value: String)] {
+    reported.changeCount == settings.changeCount ? [] : reported.takeChanges(of: settings)
+  }
 }
 
 extension Keepalive {

@@ -18,9 +18,9 @@ extension SQLSession {
   var catalog: CatalogSnapshot { transaction?.data?.catalog ?? dataPlane.catalog }
 
   /// How values are written and read, with the names of catalog objects as the session sees them now.
-  var formatSettings: FormatSettings { formatSettings(in: catalog) }
+  var formatSettings: FormatSettings { format(in: catalog).value }
 
-  private func formatSettings(in catalog: CatalogSnapshot) -> FormatSettings {
+  func format(in catalog: CatalogSnapshot) -> KnownNames.Format {
     knownNames.format(in: catalog, changeCount: settings.changeCount, temporarySchema: temporarySchema) {
       var format = settings.format
       format.names = ObjectNames(SessionNames(names, settings: settings))
@@ -63,7 +63,7 @@ extension SQLSession {
     try plan(of: statement, at: catalog.version)
   }
 
-  private func plan(of statement: CachedStatement, at version: UInt64) throws(SQLError) -> StatementPlan {
+  func plan(of statement: CachedStatement, at version: UInt64) throws(SQLError) -> StatementPlan {
     if statement.catalogVersion != version { carryOver(statement) }
     let data = transaction?.data
     return try statement.plan(
@@ -104,8 +104,8 @@ extension SQLSession {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
     statement.willRun(in: settings.format.timeZone)
-    let execution = Execution(
-      plan: plan, statement: statement, executor: sharingExecutor(evaluation(parameters: parameters, in: catalog)))
+    let executor = sharingExecutor(parameters: parameters, in: catalog)
+    let execution = Execution(plan: plan, statement: statement, executor: executor)
     if let frame = routines.frames.last {
       renewSnapshot(of: frame, for: execution)
       execution.leaderExecutor.beginning = frame.beginning
@@ -130,21 +130,25 @@ extension SQLSession {
   private func evaluation(parameters: [Datum], in catalog: CatalogSnapshot) -> EvaluationContext {
     let session = SessionContext(
       statementTime: statementTime, transactionTime: transaction?.startTime ?? statementTime,
-      settings: formatSettings(in: catalog))
+      settings: format(in: catalog).value)
     return EvaluationContext(session, parameters: parameters, sources: sources)
   }
 
   func executor(parameters: [Datum], isTimed: Bool = true) -> Executor {
-    var executor = sharingExecutor(evaluation(parameters: parameters), isTimed: isTimed)
+    var executor = sharingExecutor(parameters: parameters, in: catalog, isTimed: isTimed)
     executor.forgetCommonRows()
     return executor
   }
 
   /// An executor that has no place of its own for rows of `WITH` yet.
-  private func sharingExecutor(_ evaluation: EvaluationContext, isTimed: Bool = true) -> Executor {
-    if lastExecutor?.session.has(settings) != true { lastExecutor = newExecutor() }
-    guard var executor = lastExecutor else { preconditionFailure("a session has no executor") }
-    executor.evaluation = evaluation
+  private func sharingExecutor(parameters: [Datum], in catalog: CatalogSnapshot, isTimed: Bool = true) -> Executor {
+    var executor = lastExecutor ?? newExecutor()
+    if !executor.session.hasSettings(
+      changeCount: settings.changeCount, characteristics: settings.currentCharacteristics)
+    {
+      executor = newExecutor()
+    }
+    executor.evaluation = evaluation(parameters: parameters, in: catalog)
     if isTimed { executor.deadline = statementDeadline() }
     // Without tablespaces no rule forbids any place.
     if !dataPlane.catalog.tablespaces.isEmpty {
@@ -159,9 +163,11 @@ extension SQLSession {
     limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
     let shared = Executor.Session(
       dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard)
-    return Executor(
+    let executor = Executor(
       session: shared, evaluation: evaluation(parameters: []), deadline: nil, limits: limits,
       sequenceValues: sequenceValues)
+    lastExecutor = executor
+    return executor
   }
 
   func statementDeadline() -> Deadline? {
@@ -204,6 +210,7 @@ extension SQLSession {
     situation.allowsStaleRows = settings.stalenessMilliseconds > 0
     situation.isHomeRegionOnly = settings.isHomeRegionOnly
     situation.hasLockTimeout = settings.lockTimeoutMilliseconds > 0
+    situation.isInFunction = !routines.frames.isEmpty
     guard let transaction else { return situation }
     situation.isInBlock = transaction.phase == .block
     situation.endsTransaction = transaction.phase == .implicit && mayCommitByItself

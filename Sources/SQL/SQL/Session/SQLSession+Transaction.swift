@@ -237,7 +237,7 @@ extension SQLSession {
     options.isHomeRegionOnly = settings.isHomeRegionOnly
     if let snapshot = transaction?.importedSnapshot {
       if staysReadOnly { options.readTime = snapshot } else { options.snapshot = snapshot }
-    } else if let readTime {
+    } else if let readTime, transaction?.wantsNewest != true {
       options.readTime = try SystemTime.parse(
         readTime, now: transaction?.startTime ?? statementTime, settings: settings.format)
       options.isReadOnly = true

@@ -70,7 +70,7 @@ final class SessionTransaction {
   private(set) var importedSnapshot: HybridTime?
   /// Whether `data` reads as of a time that `apus.read_staleness` has chosen.
   private(set) var isStale = false
-  /// A table is newer than that time.
+  /// A table is newer than that time, or a query has read the newest rows before there was `data`.
   private(set) var wantsNewest = false
   /// Whether it is too late to choose an isolation level.
   private(set) var hasQueried = false
@@ -162,6 +162,9 @@ final class SessionTransaction {
   // MARK: Statements
 
   func noteQuery() { hasQueried = true }
+
+  /// No setting takes the transaction into the past behind such a query.
+  func noteQueryOfNewestRows() { wantsNewest = true }
 
   func noteStatement() { statementCount += 1 }
 

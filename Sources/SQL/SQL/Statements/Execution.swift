@@ -13,7 +13,7 @@ final class Execution {
   /// Set once the optimizer has run. `plan` is its plan then.
   private(set) var planned: PlannedStatement?
 
-  init(plan: StatementPlan, statement: CachedStatement, executor: Executor) {
+  init(plan: StatementPlan, statement: CachedStatement, executor: consuming Executor) {
     self.plan = plan
     self.statement = statement
     leaderExecutor = executor

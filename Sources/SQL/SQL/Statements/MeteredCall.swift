@@ -76,14 +76,10 @@ struct MeteredCall {
     -> StatementTask
   {
     let pass = AdmissionPass(session.admission?.tag ?? .unknown, rank)
-    var task = AdmissionPass.$current.withValue(pass) {
-      guard let roundTrips else { return StatementTask(for: wait, in: span, of: session, then: ending) }
-      return RoundTripMeter.$current.withValue(roundTrips) {
-        StatementTask(for: wait, in: span, of: session, then: ending)
-      }
+    guard let roundTrips else { return StatementTask(for: wait, with: pass, in: span, of: session, then: ending) }
+    return RoundTripMeter.$current.withValue(roundTrips) {
+      StatementTask(for: wait, with: pass, in: span, of: session, then: ending)
     }
-    task.pass = pass
-    return task
   }
 
   /// As in PostgreSQL, `pg_stat_statements` omits failed statements, PREPARE and DEALLOCATE, and counts EXECUTE for the

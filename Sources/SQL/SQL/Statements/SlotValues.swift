@@ -49,7 +49,7 @@ struct SlotValues {
     for slot in slots {
       let values = SlotValues(executor.evaluation, of: caller, on: session.queryLoop, sink: sink)
       parameters.append(try await values.value(of: slot, in: session))
-      executor = executor.with(parameters: parameters)
+      executor.evaluation = executor.evaluation.with(parameters: parameters)
     }
     return executor
   }

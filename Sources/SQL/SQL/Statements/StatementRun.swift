@@ -191,10 +191,10 @@ final class StatementRun {
   // MARK: Attempts
 
   private func beginAttempts(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    // The leader chooses the time of a query that is alone, so that one needs no transaction.
-    guard planned.shape.fitsLeaderQuery, case let situation = session.situation, situation.runsAlone,
-      route(in: situation) == .leaderQuery
-    else { return try takeSnapshot(session) }
+    guard Routing.asksLeaderFirst(planned.shape, in: session.situation) else { return try takeSnapshot(session) }
+    if session.transaction?.phase == .block, execution.plan.rowAccess != .none {
+      session.transaction?.noteQueryOfNewestRows()
+    }
     return try queryLeader(session)
   }
 
