@@ -28,6 +28,12 @@ actor ArrivalBatch: LoopActor {
     arrivals.append((connection, bytes))
   }
 
+  /// The connection gets what its client has sent before it hears of the end.
+  func disconnect(_ connection: ClientConnection) {
+    if arrivals.contains(where: { $0.connection === connection }) { serve() }
+    connection.onOwnLoop(with: ()) { connection, _ in connection.disconnected() }
+  }
+
   private func serve() {
     let batch = exchange(&arrivals, with: [])
     for (connection, bytes) in batch { connection.onOwnLoop(with: bytes) { $0.serve($1) } }

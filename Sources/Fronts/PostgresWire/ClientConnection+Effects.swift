@@ -110,7 +110,7 @@ extension ClientConnection {
     if let limit = readiness.idleLimit { limitIdleness(limit) }
   }
 
-  private func cancel(_ key: CancelKey) {
+  func cancel(_ key: CancelKey) {
     counters.cancelRequests += 1
     guard services.gatekeeper?.mayCancel(from: socket.peer.host) ?? true else { return }
     if services.cancelKeys.isOwn(key) { services.cancelKeys.cancel(key) } else { services.forwardCancel(key) }

@@ -19,6 +19,14 @@ extension ClientConnection {
     }
   }
 
+  /// A client may close its socket right behind a cancel request, before `serveStartup` has read that.
+  func takeLastCancelRequest() {
+    guard case .startup = machine.phase, !beganWithTLS || tls?.hasAgreedOnProtocol == true,
+      case .cancel(let key)? = try? decoder.nextStartup()
+    else { return }
+    cancel(key)
+  }
+
   func authenticate(_ request: StartupRequest) async {
     do throws(SQLError) {
       if let refusal { throw refusal }

@@ -261,6 +261,7 @@ extension ClientConnection {
 
   /// The socket is closed, by whomever.
   package func disconnected() {
+    if !isOver { takeLastCancelRequest() }
     isOver = true
     session?.abandon()
     inputWaiter.take()?.resume()

@@ -24,7 +24,7 @@ final class ConnectionHandler: ChannelInboundHandler, Sendable {
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    connection.assumeIsolated { $0.disconnected() }
+    batch.onOwnLoop(with: connection) { $0.disconnect($1) }
     context.fireChannelInactive()
   }
 

@@ -33,6 +33,20 @@ import Values
     #expect(wire.services.counters.cancelRequests == 5)
   }
 
+  @Test("A cancel request counts also where its client closes the socket right behind it")
+  func closedSocket() {
+    let wire = TestWire()
+    wire.start()
+    wire.send("Query \"hang\"")
+    let connection = TestWire.connect(TestSocket(), services: wire.services, loop: wire.loop)
+    connection.assumeIsolated {
+      $0.received(ClientText.bytes(of: "Cancel 1 16909060"))
+      $0.disconnected()
+    }
+    wire.loop.runUntilIdle()
+    #expect(wire.answers().first?.contains("C=57014") == true)
+  }
+
   @Test("A key of another node goes to the hook, and process ids carry the node's number")
   func otherNode() {
     let forwarded = Mutex<[CancelKey]>([])

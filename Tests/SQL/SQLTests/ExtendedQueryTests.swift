@@ -47,7 +47,7 @@ import Values
     _ = await test.transcript("SAVEPOINT s; SELECT 1 / 0")
     await #expect(throws: SQLError.self) { try await session.execute(portal: "p", maxRows: 0, sink: TranscriptSink()) }
     _ = await test.transcript("ROLLBACK TO s")
-    #expect(await test.transcript("FETCH 1 FROM p") == "n:bigint\n30\nFETCH 1")
+    #expect(await test.transcript("FETCH 1 FROM p") == "n:bigint\n30\nFETCH 1\n(in a block)")
   }
 
   @Test("A portal gives its rows in pieces, and ends with its transaction")
