@@ -16,7 +16,7 @@ let common: [SwiftSetting] =
   ] + (isForPackage ? [.define("PACKAGE")] : [])
 
 /// In release, exclusive access is not checked at run time, which takes some 5 % of a transaction's CPU; a debug build has it.
-/// `-enable-cmo-everything` is off: it spares only 3 % of the instructions, lengthens the build, and yields duplicate symbols.
+/// `-enable-cmo-everything` is off: it spares only 3 % of the instructions, doubles the time of the build, and yields duplicate symbols.
 let strict: [SwiftSetting] =
   common + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 

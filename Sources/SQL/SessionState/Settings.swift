@@ -338,7 +338,7 @@ package struct Settings: Sendable {
   package mutating func endTransaction() {
     characteristics = nil
     if !beforeLocal.isEmpty { take(exchange(&beforeLocal, with: [:])) }
-    if box.parts.roles != box.parts.lastingRoles {
+    if box.parts.hasLocalRoles {
       parts.roles = box.parts.lastingRoles
       settle(.roles)
     }
@@ -482,9 +482,14 @@ package struct Settings: Sendable {
   // MARK: - Storage
 
   private struct Parts {
-    var roles: SessionRoles
+    var roles: SessionRoles {
+      didSet { hasLocalRoles = roles != lastingRoles }
+    }
     /// The roles after the transaction: without what `SET LOCAL` has chosen.
-    var lastingRoles: SessionRoles
+    var lastingRoles: SessionRoles {
+      didSet { hasLocalRoles = roles != lastingRoles }
+    }
+    var hasLocalRoles = false
     var initial: [String: String] = [:]
     /// Those of `PostgresSettings` are here only once they were set.
     var values = SettingValues([:])

@@ -3,7 +3,7 @@ import Schema
 import Testing
 import Values
 
-/// What a session answers without waiting is what it answers otherwise, and it does so for a few rows of one table.
+/// A query gives the same answer whether or not it has to wait for its leader.
 @Suite struct ImmediateAnswerTests {
   struct Query: Sendable, CustomTestStringConvertible {
     var sql: String

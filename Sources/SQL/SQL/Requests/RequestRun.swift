@@ -145,7 +145,7 @@ final class RequestRun: @unchecked Sendable {
     var wait = first
     while wait == nil {
       if let run = call.take() {
-        run.meter?.end(in: session, rows: run.rowCount)
+        run.meter?.end(of: run.portal, in: session, rows: run.rowCount)
         if case .execute = reply { return .execute(run.outcome) }
       }
       guard case .query = reply else { return exchange(&reply, with: .sync) }
@@ -216,7 +216,7 @@ final class RequestRun: @unchecked Sendable {
     _ request: SessionRequest, _ requester: Requester, with error: SQLError, _ session: isolated SQLSession
   ) {
     let located = comment(of: request, session)?.located(error) ?? error
-    call.take()?.meter?.end(in: session, rows: 0, failure: error.state)
+    if let run = call.take() { run.meter?.end(of: run.portal, in: session, rows: 0, failure: error.state) }
     if case .query = request { endQuery(session) }
     // A Bind that follows must not run the statement before.
     if case .parse("", _, _) = request { session.forget(statement: "") }

@@ -26,7 +26,6 @@ package struct SlowStatement: Sendable {
 
 /// One call of a client's statement. It counts the call for the metrics and `pg_stat_statements`, traces it, and logs it if it is slow.
 struct MeteredCall {
-  private let portal: Portal
   private let role: RoleID
   private let rank: AdmissionQueue.Rank
   private let beganNanoseconds: UInt64
@@ -44,7 +43,6 @@ struct MeteredCall {
   /// - Parameter isLast: whether no other statement can follow in its implicit transaction.
   init(of portal: Portal, isLast: Bool, for requester: Requester, in session: isolated SQLSession) {
     let statement = portal.statement
-    self.portal = portal
     isNewCall = portal.rows == nil
     rank = session.rankAtLeaders(of: statement.kind)
     role = session.settings.role
@@ -84,7 +82,7 @@ struct MeteredCall {
 
   /// As in PostgreSQL, `pg_stat_statements` omits failed statements, PREPARE and DEALLOCATE, and counts EXECUTE for the
   /// prepared statement.
-  func end(in session: isolated SQLSession, rows: Int, failure: SQLState? = nil) {
+  func end(of portal: Portal, in session: isolated SQLSession, rows: Int, failure: SQLState? = nil) {
     let nanoseconds = session.clock.monotonicNanoseconds() &- beganNanoseconds
     session.counts.activeNanoseconds &+= nanoseconds
     var counted = portal.statement
@@ -111,14 +109,15 @@ struct MeteredCall {
     guard threshold >= 0, nanoseconds / 1_000_000 >= threshold else { return }
     session.limits.logSlowStatement?(
       SlowStatement(
-        text: loggedText(in: session.dataPlane.catalog), key: key, user: session.facts.user, nanoseconds: nanoseconds,
+        text: loggedText(of: portal, in: session.dataPlane.catalog), key: key, user: session.facts.user,
+        nanoseconds: nanoseconds,
         rows: rows,
         processID: session.facts.processID, applicationName: session.settings.applicationName, state: failure,
         trace: span?.context.trace))
   }
 
   /// Constants are values of rows. Once there are tablespaces, a rule may forbid storing them on this node.
-  private func loggedText(in catalog: CatalogSnapshot) -> String {
+  private func loggedText(of portal: Portal, in catalog: CatalogSnapshot) -> String {
     let statement = portal.statement
     let text = portal.sentText.flatMap { try? SQLParser.parse($0).statements.first?.text } ?? statement.statement.text
     guard catalog.tablespaces.isEmpty, text.utf8.count <= NormalizedStatement.textBytesMax else {
