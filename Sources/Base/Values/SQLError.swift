@@ -15,6 +15,7 @@ public struct SQLError: Error, Hashable, Sendable {
     var constraint: String?
     var context: String?
     var partition: Int16?
+    var parameter: Int?
     var cause: Cause?
   }
 
@@ -86,6 +87,11 @@ public struct SQLError: Error, Hashable, Sendable {
   package var partition: Int16? {
     get { fields.partition }
     set { fields.partition = newValue }
+  }
+  /// The number of the parameter whose type the binder could not determine, from 1. It stays on its node.
+  package var parameter: Int? {
+    get { fields.parameter }
+    set { fields.parameter = newValue }
   }
   /// Nil where no code has to tell the error from others of its state.
   package var cause: Cause? {

@@ -70,8 +70,7 @@ struct ExplainText {
   mutating func mend(after error: SQLError) -> Bool {
     let open = places(from: error.position).filter { place in pieces[place].number.map { types[$0] == nil } ?? false }
     switch error.state {
-    case .indeterminateDatatype:
-      return assume(error.message.firstMatch(of: /\$([0-9]+)/).flatMap { Int($0.1) }, is: .text)
+    case .indeterminateDatatype: return assume(error.parameter, is: .text)
     // A string would have been as ambiguous when the statement ran.
     case .ambiguousFunction: return assume(open.first.flatMap { pieces[$0].number }, is: .int4)
     // The results of a CASE are text where none has a type.

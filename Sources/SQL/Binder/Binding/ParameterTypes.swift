@@ -71,7 +71,9 @@ package struct ParameterTypes {
   /// - Throws: 42P18 for a parameter that no place gave a type.
   func checkAllKnown() throws(SQLError) {
     if let index = types.firstIndex(where: { $0.kind == .unknown }) {
-      throw SQLError(.indeterminateDatatype, "could not determine data type of parameter $\(index + 1)")
+      var error = SQLError(.indeterminateDatatype, "could not determine data type of parameter $\(index + 1)")
+      error.parameter = index + 1
+      throw error
     }
   }
 }
