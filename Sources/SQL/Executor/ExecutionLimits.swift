@@ -7,11 +7,13 @@ package struct ExecutionLimits: Sendable {
   private final class Resources: Sendable {
     let memory: MemoryBudget?
     let spillSpace: SpillSpace?
+    let spillSources: SpillSources?
     let threads: [any Loop]
 
     init(_ memory: MemoryBudget?, _ spillSpace: SpillSpace?, _ threads: [any Loop]) {
       self.memory = memory
       self.spillSpace = spillSpace
+      spillSources = spillSpace?.sources
       self.threads = threads
     }
   }
@@ -31,7 +33,7 @@ package struct ExecutionLimits: Sendable {
     set { resources = Resources(memory, newValue, threads) }
   }
   /// Those of `spillSpace`.
-  var spillSources: SpillSources? { resources?.spillSpace?.sources }
+  var spillSources: SpillSources? { resources?.spillSources }
   /// Those on which a query may compute beside its own.
   package var threads: [any Loop] {
     get { resources?.threads ?? [] }

@@ -4,12 +4,33 @@ import Synchronization
 
 /// The tablets that a statement has read: its spill files may hold their rows. An audit holds them against the tablets' rules.
 package final class SpillSources: Sendable {
-  private let read = Mutex<Set<TabletID>>([])
+  private struct State {
+    var tablets: Set<TabletID> = []
+    /// Few statements spill, so the tablets of these keys are looked up only on demand.
+    var recent: [(keys: KeySelection, catalog: CatalogSnapshot)] = []
 
-  package var tablets: [TabletID] { read.withLock { $0.sorted() } }
+    mutating func lookUp() {
+      for (keys, catalog) in exchange(&recent, with: []) {
+        tablets.formUnion(keys.asRanges.flatMap(catalog.map.parts).map(\.tablet))
+      }
+    }
+  }
+
+  private let state = Mutex(State())
+
+  private static let recentMax = 8
+
+  package var tablets: [TabletID] {
+    state.withLock { state in
+      state.lookUp()
+      return state.tablets.sorted()
+    }
+  }
 
   package func add(_ selection: KeySelection, in catalog: CatalogSnapshot) {
-    let tablets = selection.asRanges.flatMap(catalog.map.parts).map(\.tablet)
-    read.withLock { $0.formUnion(tablets) }
+    state.withLock { state in
+      if state.recent.count == Self.recentMax { state.lookUp() }
+      state.recent.append((selection, catalog))
+    }
   }
 }
