@@ -39,6 +39,12 @@ package struct KeyRange: Hashable, Sendable {
     return successor
   }
 
+  /// Whether a key is the `successor` of a prefix.
+  package static func isSuccessor(_ key: [UInt8], ofPrefix prefix: [UInt8]) -> Bool {
+    guard let last = prefix.lastIndex(where: { $0 != 0xff }) else { return false }
+    return key.count == last + 1 && key[last] == prefix[last] + 1 && memcmp(key, prefix, last) == 0
+  }
+
   /// `==`, which compares arrays byte by byte.
   package static func isEqual(_ a: [UInt8], _ b: [UInt8]) -> Bool { a.count == b.count && memcmp(a, b, a.count) == 0 }
 
@@ -52,8 +58,9 @@ package struct KeyRange: Hashable, Sendable {
 /// Ranges in key order that do not overlap.
 extension [KeyRange] {
   package func contains(_ key: [UInt8]) -> Bool {
+    let ranges = span
     let place = count(endingBy: key)
-    return place < count && !KeyRange.isLess(key, self[place].lower)
+    return place < ranges.count && !KeyRange.isLess(key, ranges[place].lower)
   }
 
   /// What they have of a range.
@@ -69,10 +76,11 @@ extension [KeyRange] {
 
   /// How many lie wholly before a key.
   package func count(endingBy key: [UInt8]) -> Int {
+    let ranges = span
     var (low, high) = (0, count)
     while low < high {
       let middle = (low + high) / 2
-      if KeyRange.isLess(key, self[middle].upper) { high = middle } else { low = middle + 1 }
+      if KeyRange.isLess(key, ranges[middle].upper) { high = middle } else { low = middle + 1 }
     }
     return low
   }

@@ -65,7 +65,7 @@ package protocol RandomSource: Sendable {
 }
 
 /// Named points where tests disturb the code and where code tells tests what happened.
-package protocol FaultPoints: Sendable {
+package protocol FaultPoints: AnyObject, Sendable {
   /// Whether to disturb here; always false in production.
   func perturb(_ name: StaticString) -> Bool
   /// Says that something rare happened; counted in tests, nothing in production.

@@ -1,3 +1,15 @@
+extension Representation {
+  /// Whether the `heapSizeEstimate` of its values may be above 0.
+  package var usesHeap: Bool {
+    switch self {
+    case .text, .json, .jsonb, .bytes, .numeric, .array, .record, .range, .none: true
+    case .boolean, .int2, .int4, .int8, .oid, .float4, .float8, .uuid, .date, .time, .timestamp, .timestampTZ,
+      .interval:
+      false
+    }
+  }
+}
+
 extension Datum {
   /// Bytes outside the value itself, roughly.
   @inline(__always)
@@ -35,6 +47,14 @@ extension [Datum] {
     // A span lends its values, and the array's subscript would copy each.
     let values = span
     for place in values.indices { size += values[place].heapSizeEstimate }
+    return size
+  }
+
+  /// That of the values at some positions.
+  package func heapSizeEstimate(at positions: [Int]) -> Int {
+    let values = span
+    var size = 0
+    for position in positions { size += values[position].heapSizeEstimate }
     return size
   }
 }

@@ -8,15 +8,15 @@ extension RowReader {
   /// Hands each row of some ranges to `take`, until that returns false. `take` may read other rows meanwhile.
   /// - Parameters:
   ///   - ranges: sorted and disjoint.
-  ///   - row: gets the values of `columns`.
+  ///   - row: gets the values of `columns`. `take` may move them out.
   /// - Throws: `tooManyVersions` beyond `versionsMax`.
   package func scan(
     _ ranges: [KeyRange], isBackward: Bool, at time: HybridTime, columns: [Int], versionsMax: Int, into row: inout Row,
-    _ take: (Row) throws(SQLError) -> Bool
+    _ take: (inout Row) throws(SQLError) -> Bool
   ) throws(MVCCError) -> ScanEnd {
     try requireHistory(at: time)
-    func wantsMore(after row: Row) throws(MVCCError) -> Bool {
-      do { return try take(row) } catch { throw .statement(error) }
+    func wantsMore(after row: inout Row) throws(MVCCError) -> Bool {
+      do { return try take(&row) } catch { throw .statement(error) }
     }
     var count = 0
     if isBackward {
@@ -24,7 +24,7 @@ extension RowReader {
         var scan = try BackwardScan(self, range, at: time)
         while let step = try scan.previous(columns: columns, into: &row) {
           guard count + scan.versionCount < versionsMax else { throw .tooManyVersions }
-          if step.isRow, try !wantsMore(after: row) {
+          if step.isRow, try !wantsMore(after: &row) {
             return ScanEnd(stop: step.documentKey, versionCount: count + scan.versionCount)
           }
         }
@@ -36,7 +36,7 @@ extension RowReader {
       var scan = try RowScan(store, range, at: time, overlay: overlay, versionsMax: versionsMax - count)
       while try scan.next() {
         try scan.unpack(codec, columns: columns, into: &row)
-        if try !wantsMore(after: row) {
+        if try !wantsMore(after: &row) {
           return ScanEnd(stop: scan.documentKey, versionCount: count + scan.versionCount)
         }
       }

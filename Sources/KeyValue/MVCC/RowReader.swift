@@ -12,11 +12,14 @@ package final class RowReader: Sendable {
   package let historyCutoff: HybridTime
   /// What the reading transaction has written itself: it sees that instead of what is stored.
   package let overlay: OverlayView?
+  /// A look at `overlay` copies it, even where it is nil.
+  private let hasOverlay: Bool
 
   package init(store: any Store, codec: RowCodec, historyCutoff: HybridTime, overlay: OverlayView? = nil) {
     self.store = store
     self.codec = codec
     self.historyCutoff = historyCutoff
+    hasOverlay = overlay != nil
     self.overlay = overlay
   }
 
@@ -44,7 +47,9 @@ package final class RowReader: Sendable {
   package func get(
     _ documentKey: [UInt8], at time: HybridTime, columns: [Int]?, into row: inout Row
   ) throws(MVCCError) -> Bool {
-    if let own = try ownWrite(of: documentKey) { return try codec.unpack(own, columns: columns, into: &row) }
+    if hasOverlay, let own = try ownWrite(of: documentKey) {
+      return try codec.unpack(own, columns: columns, into: &row)
+    }
     try requireHistory(at: time)
     do throws(StorageError) {
       let remembered = try cached(documentKey, isEager: true, at: time, columns: columns, into: &row)
@@ -149,7 +154,7 @@ package final class RowReader: Sendable {
   private func cached(
     _ documentKey: [UInt8], isEager: Bool, at time: HybridTime, columns: [Int]?, into row: inout Row
   ) throws(StorageError) -> Remembered {
-    guard overlay?.allowsCaches ?? true else { return Remembered() }
+    if hasOverlay, overlay?.allowsCaches == false { return Remembered() }
     var isRow: Bool?
     var failure: CodingError?
     let permit = store.rows.lend(documentKey, isEager: isEager) { written, _, value in

@@ -211,7 +211,7 @@ package struct RowScan: ~Copyable {
     guard key.count > VersionedKey.suffixByteCount else { throw .corrupt("a version's key is too short") }
     let count = key.count - VersionedKey.suffixByteCount
     // Most neighbours have keys of one length.
-    if document.count != count { document = [UInt8](repeating: 0, count: count) }
+    guard document.count == count else { return document.assign(span: key.extracting(first: count)) }
     key.extracting(first: count).withUnsafeBytes { source in
       document.withUnsafeMutableBytes { $0.copyMemory(from: source) }
     }

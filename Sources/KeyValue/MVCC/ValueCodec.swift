@@ -75,6 +75,7 @@ enum ValueCodec {
     switch type.representation {
     case .int4: .int4(try readInteger(bytes, in: range))
     case .int8: .int8(try readInteger(bytes, in: range))
+    case .text where wholeByteCount(of: type) <= range.count: .text(try readText(bytes, in: range))
     default: try readAny(bytes, in: range, type: type)
     }
   }
@@ -111,9 +112,7 @@ enum ValueCodec {
       return .numeric(value)
     case .text:
       let text = try readText(bytes, in: range)
-      let wholeByteCount = wholeByteCount(of: type)
-      if range.count >= wholeByteCount { return .text(text) }
-      return .text(text + String.blanks(wholeByteCount - text.unicodeScalars.count))
+      return .text(text + String.blanks(wholeByteCount(of: type) - text.unicodeScalars.count))
     case .json: return .json(try readText(bytes, in: range))
     case .jsonb: return .jsonb(try JSONB(stored: bytes.extracting(range)))
     case .bytes: return .bytes(copy(bytes, in: range))
@@ -172,14 +171,21 @@ enum ValueCodec {
   ) throws(CodingError) -> T {
     guard range.count <= 8 else { throw .malformed(what: "integer of a row") }
     if range.isEmpty { return 0 }
-    var value = Int64(Int8(bitPattern: bytes[range.upperBound - 1]))
-    var index = range.upperBound - 2
-    while index >= range.lowerBound {
-      value = value << 8 | Int64(bytes[index])
-      index -= 1
-    }
+    // The shift drops the bytes before the value, and extends its sign.
+    let value = word(of: bytes, endingAt: range.upperBound) &>> (64 &- 8 &* range.count)
     guard let value = T(exactly: value) else { throw .malformed(what: "integer of a row") }
     return value
+  }
+
+  /// The eight bytes before `end`, the lowest first. Those before the start count as zeros.
+  @inline(__always)
+  private static func word(of bytes: Span<UInt8>, endingAt end: Int) -> Int64 {
+    if end >= 8 {
+      return Int64(littleEndian: bytes.bytes.unsafeLoadUnaligned(fromByteOffset: end &- 8, as: Int64.self))
+    }
+    var word: UInt64 = 0
+    for index in 0..<end { word = word >> 8 | UInt64(bytes[index]) << 56 }
+    return Int64(bitPattern: word)
   }
 
   private static func readFixed<T: FixedWidthInteger>(

@@ -64,7 +64,7 @@ struct LogCatalog: Sendable {
     var tails: [UInt64: (last: UInt64, snapshot: UInt64)] = [:]
     for record in records {
       let number = record.group
-      var tail = tails[number] ?? (groups[number]?.lastIndex ?? 0, groups[number]?.snapshot?.index ?? 0)
+      var tail = tails[number] ?? groups[number].map { ($0.lastIndex, $0.snapshot?.index ?? 0) } ?? (0, 0)
       switch record {
       case .entries(_, let entries):
         guard let first = entries.first else { return "group \(number): no entries" }
@@ -85,7 +85,7 @@ struct LogCatalog: Sendable {
       case .hardState:
         break
       }
-      tails[number] = tail
+      if records.count > 1 { tails[number] = tail }
     }
     return nil
   }

@@ -119,12 +119,12 @@ package protocol LeaderRows: AnyObject {
   /// - Returns: whether a row has that key.
   func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool
 
-  /// Hands each row to `take`, until that returns false.
+  /// Hands each row to `take`, until that returns false. It may move the values out of the row.
   /// - Parameter ranges: sorted and disjoint.
   /// - Throws: 54000 beyond `versionsMax` stored versions.
   func scan(
     _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
-    _ take: (Row) throws(SQLError) -> Bool
+    _ take: (inout Row) throws(SQLError) -> Bool
   ) throws(SQLError) -> ScanEnd
 
   /// Finds the endings that keys have behind all of some prefixes, and perhaps more.

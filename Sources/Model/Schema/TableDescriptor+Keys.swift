@@ -42,13 +42,13 @@ extension TableDescriptor {
   }
 
   /// The same for values at some positions of a row, into memory that the caller uses again.
+  /// - Parameter key: empty, or an earlier key of this table.
   package func setDocumentKey(_ key: inout [UInt8], from row: Row, at positions: [Int]) throws(SQLError) {
     let form = keyForm
     guard !hasPartitionStorages, positions.count == form.parts.count, !key.isEmpty else {
       return key = try documentKey(keyValues: positions.map { row[$0] })
     }
-    key.removeAll(keepingCapacity: true)
-    storage.appendPrefix(to: &key)
+    key.removeLast(key.count - PrimaryKey.storageIDSize)
     try form.append(count: positions.count, to: &key) { row[positions[$0]] }
   }
 

@@ -43,7 +43,7 @@ package final class LeaderProgram: LeaderPlan {
     open = try compiler.compile(tree.root)
     firstScan = compiler.scans.first
     rowParameters = compiler.rowParameters.filter { $0 < tree.parameterCount }
-    relations = compiler.scans.flatMap { [$0.use] + $0.searches.filter { $0.toRow != nil }.map(\.use) }
+    relations = compiler.scans.flatMap { [$0.columns.use] + $0.searches.filter { $0.toRow != nil }.map(\.columns.use) }
     let indexTimes = all.flatMap { scan in
       let read = scan.access.searches.map(\.relation.id)
       return scan.access.table.indexes.filter { read.contains($0.relation) }.map(\.readableFrom)
@@ -97,7 +97,7 @@ final class NoRows: LeaderRows {
 
   func scan(
     _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
-    _ take: (Row) throws(SQLError) -> Bool
+    _ take: (inout Row) throws(SQLError) -> Bool
   ) -> ScanEnd { ScanEnd(stop: nil, versionCount: 0) }
 
   func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) -> Intersection? { nil }

@@ -111,7 +111,7 @@ final class SteppedClock: Clock {
   func wallMicroseconds() -> UInt64 { 0 }
 }
 
-private struct NoFaults: FaultPoints {
+private final class NoFaults: FaultPoints {
   func perturb(_ name: StaticString) -> Bool { false }
   func probe(_ name: StaticString) {}
   func probeCount(_ name: String) -> UInt64 { 0 }

@@ -68,7 +68,7 @@ final class CachedPrefixes: Sendable {
 extension Store {
   /// A cursor over the newest rows of a range, if that is a prefix with few versions, and a read at `time` sees the newest of each.
   func cachedPrefix(lower: [UInt8], upper: [UInt8], at time: HybridTime) throws(StorageError) -> Cursor? {
-    guard upper.count <= lower.count, upper == Keys.KeyRange.successor(ofPrefix: lower) else { return nil }
+    guard Keys.KeyRange.isSuccessor(upper, ofPrefix: lower) else { return nil }
     let listing: NewestVersion
     switch rows.prefixes.look(up: lower) {
     case .unknown(nil): return nil

@@ -174,11 +174,13 @@ extension TabletLeader {
     guard let transaction = transactions.removeValue(forKey: id) else { return }
     transactionOwners[transaction.owner] = nil
     if handOver != nil { turns.mark(tablet) }
-    for (_, operation) in transaction.running.sorted(by: { $0.key < $1.key }) {
-      endWait(operation.lockRequest)
-      answer(operation, .failed(.transactionLost))
+    if !transaction.running.isEmpty {
+      for (_, operation) in transaction.running.sorted(by: { $0.key < $1.key }) {
+        endWait(operation.lockRequest)
+        answer(operation, .failed(.transactionLost))
+      }
+      transaction.running = [:]
     }
-    transaction.running = [:]
     transaction.heldBack = []
     run(locks.release(transaction.owner))
   }

@@ -61,8 +61,6 @@ final class NodeRows: LeaderRows {
       self.codec = codec
       self.bounds = bounds
     }
-
-    func reader(of key: [UInt8]) -> RowReader? { bounds.contains(key) ? points : nil }
   }
 
   private let request: LeaderRequest
@@ -144,7 +142,7 @@ final class NodeRows: LeaderRows {
 
   func scan(
     _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
-    _ take: (Row) throws(SQLError) -> Bool
+    _ take: (inout Row) throws(SQLError) -> Bool
   ) throws(SQLError) -> ScanEnd {
     var end = ScanEnd(stop: nil, versionCount: 0)
     let shares = try shares(of: ranges, in: relation)
@@ -157,7 +155,7 @@ final class NodeRows: LeaderRows {
           versionsMax: versionsMax - end.versionCount, into: &row
         ) { row throws(SQLError) in
           answer.rowsRead += 1
-          return try take(row)
+          return try take(&row)
         }
         end = ScanEnd(stop: own.stop, versionCount: end.versionCount + own.versionCount)
       } catch { throw Self.failure(error) }
@@ -185,9 +183,7 @@ final class NodeRows: LeaderRows {
   }
 
   private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> RowReader {
-    for part in parts where part.table == use.table {
-      if let reader = part.reader(of: key) { return reader }
-    }
+    if let reader = parts.first(where: { $0.table == use.table && $0.bounds.contains(key) })?.points { return reader }
     guard let id = request.reach == nil ? request.read.tablet : catalog.map.tablet(of: key) else { throw Self.stopped }
     let part = try part(of: use, in: id)
     let reader = try reader(of: .points([key]), in: part)
@@ -274,7 +270,7 @@ final class NodeRows: LeaderRows {
   // MARK: Tablets
 
   private func part(of use: RelationUse, in id: TabletID) throws(SQLError) -> Part {
-    for part in parts where part.table == use.table && part.tablet.id == id { return part }
+    if let part = parts.first(where: { $0.table == use.table && $0.tablet.id == id }) { return part }
     let tablet = try tablet(id)
     guard let relation = catalog.table(use.table, version: use.version) else { throw refuse(.moved) }
     let held: TabletReplica.HeldRelation
@@ -302,7 +298,7 @@ final class NodeRows: LeaderRows {
   }
 
   private func tablet(_ id: TabletID) throws(SQLError) -> Tablet {
-    for tablet in tablets where tablet.id == id { return tablet }
+    if let tablet = tablets.first(where: { $0.id == id }) { return tablet }
     if id != request.read.tablet, let reach = request.reach, !reach.transactions.isEmpty,
       reach.catalogVersion != catalog.version
     {

@@ -10,6 +10,13 @@ struct ShortList<Element>: RandomAccessCollection {
     if place == 0, let head { head } else { tail[place - 1] }
   }
 
+  /// As `Collection.first(where:)`, without an iterator that copies the list.
+  @inline(__always)
+  func first(where test: (Element) -> Bool) -> Element? {
+    guard let head else { return nil }
+    return test(head) ? head : tail.first(where: test)
+  }
+
   mutating func append(_ element: Element) {
     if head == nil { head = element } else { tail.append(element) }
   }

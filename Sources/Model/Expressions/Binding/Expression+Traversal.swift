@@ -68,7 +68,7 @@ extension Expression {
     var left = count
     func fits(_ expression: Expression) -> Bool {
       left -= 1
-      return left >= 0 && expression.operands.allSatisfy(fits)
+      return left >= 0 && !expression.hasOperand { !fits($0) }
     }
     return !fits(self)
   }

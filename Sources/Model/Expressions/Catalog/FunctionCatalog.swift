@@ -17,6 +17,11 @@ package enum FunctionCatalog {
   /// Those of later releases than PostgreSQL 15, which `functions(named:)` leaves out for the same reason.
   package static func laterFunctions(named name: String) -> [BuiltinFunction] { tables.laterFunctions[name] ?? [] }
 
+  /// Of all functions with one of some names, also those that no statement can name.
+  package static func ids(named names: Set<String>) -> Set<FunctionID> {
+    Set(tables.functionsByID.filter { names.contains($0.value.name) }.keys)
+  }
+
   package static func aggregate(_ id: AggregateID) -> BuiltinAggregate? { tables.aggregates[id] }
 
   /// Whether there is a function, or an aggregate, of this name with any arguments.

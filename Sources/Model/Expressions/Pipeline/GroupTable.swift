@@ -85,10 +85,13 @@ package struct GroupTable: Sendable {
 
   private mutating func position(of values: Row) -> Int {
     // Without grouping there is one group: no need to look for it.
-    if groups.isEmpty && !entries.isEmpty { return 0 }
-    let key = GroupKey(hasLooseEquality ? zip(values, groupKinds).map { $0.groupable(as: $1) } : values)
-    if let position = positions[key] { return position }
-    positions[key] = entries.count
+    if groups.isEmpty {
+      if !entries.isEmpty { return 0 }
+    } else {
+      let key = GroupKey(hasLooseEquality ? zip(values, groupKinds).map { $0.groupable(as: $1) } : values)
+      if let position = positions[key] { return position }
+      positions[key] = entries.count
+    }
     entries.append(values)
     states += fresh
     memoryEstimate += 2 * values.sizeEstimate + 64 + fresh.reduce(0) { $0 + $1.sizeEstimate }

@@ -13,6 +13,8 @@ final class NestedLoopOperator: Operator {
     fileprivate let plan: NestedLoop
     let inner: Opener
     fileprivate let partnersWanted: Int?
+    /// Whether each run begins only when the rows before it have left the loop.
+    fileprivate let isInTurn: Bool
     /// The numbers of `parameters`.
     fileprivate let numbers: [Int]
     fileprivate let parameters: [CompiledExpression]
@@ -31,6 +33,7 @@ final class NestedLoopOperator: Operator {
       self.inner = inner
       self.output = output
       partnersWanted = plan.type.partnersWanted
+      isInTurn = plan.repetition == .inTurn || plan.repetition == .sharedInTurn
       numbers = plan.parameters.map(\.parameter)
       self.comparison = comparison.map { CompiledExpression($0) }
       parameters = plan.parameters.map { CompiledExpression($0.value) }
@@ -113,7 +116,7 @@ final class NestedLoopOperator: Operator {
   /// Makes the rows of one step.
   /// - Returns: nil where these are enough, and otherwise why there are no more.
   private func advance() throws(SQLError) -> Step? {
-    let isInTurn = loop.plan.repetition == .inTurn || loop.plan.repetition == .sharedInTurn
+    let isInTurn = loop.isInTurn
     while made.count < stepRows, madeBytes < Self.stepBytesMax {
       if run.takesPause() { return .pause }
       if firstTurn == turns.count {
@@ -267,10 +270,12 @@ final class NestedLoopOperator: Operator {
   }
 
   private func append(_ row: Row, _ partner: Row) throws(SQLError) {
+    let own = row.span
+    let other = partner.span
+    let output = loop.output
     var pair = exchange(&spare, with: [])
-    let width = row.count
-    pair.assign(count: loop.output.count) { [output = loop.output] in
-      output[$0] < width ? row[output[$0]] : partner[output[$0] - width]
+    pair.assign(count: output.count) { place in
+      output[place] < own.count ? own[output[place]] : other[output[place] - own.count]
     }
     madeBytes += try run.charge(for: pair)
     made.append(pair)

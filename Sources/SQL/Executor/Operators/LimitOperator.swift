@@ -28,6 +28,18 @@ struct Slice {
     limit = written + skipped - offset + clause.extraCount
   }
 
+  /// Whether it takes some first rows, and skips none.
+  var isFront: Bool { offset == 0 && needed ?? 0 > 0 }
+
+  /// What it wants of its input, for a caller with a demand.
+  func narrowing(_ demand: Demand) -> Demand {
+    func least(_ callers: Int?) -> Int? {
+      guard let callers, offset < .max / 4, callers < .max / 4 else { return needed }
+      return min(needed ?? .max, offset + callers)
+    }
+    return Demand(bound: least(demand.bound), expected: least(demand.expected))
+  }
+
   static func count(_ expression: Expression?, _ clause: String, _ context: EvaluationContext) throws(SQLError) -> Int?
   {
     guard let expression, case .int8(let value) = try expression.evaluate(row: [], context) else { return nil }
@@ -60,12 +72,8 @@ final class LimitOperator: Operator {
     self.countsTiesOnce = countsTiesOnce
     toSkip = slice.offset
     remaining = slice.limit ?? .max
-    func least(_ own: Int?, _ callers: Int?) -> Int? {
-      guard let callers, slice.offset < .max / 4, callers < .max / 4 else { return own }
-      return min(own ?? .max, slice.offset + callers)
-    }
-    let below = Demand(
-      bound: ties == nil ? least(slice.needed, demand.bound) : nil, expected: least(slice.needed, demand.expected))
+    var below = slice.narrowing(demand)
+    if ties != nil { below.bound = nil }
     if remaining > 0 { input = try open(below) }
   }
 

@@ -163,8 +163,11 @@ struct PlanCompiler {
       let ties = try clause.ties.map { keys throws(SQLError) in
         RowSorter(keys: try input.places(of: keys), types: types)
       }
+      let stopsAtBound = isAtLeader && ties == nil && node.inputs[0].scansRows
       return { run, context, demand throws(SQLError) in
-        try LimitOperator(Slice(clause, context), ties: ties, countsTiesOnce: clause.countsTiesOnce, demand) {
+        let slice = try Slice(clause, context)
+        if stopsAtBound, slice.isFront { return try open(run, context, slice.narrowing(demand)) }
+        return try LimitOperator(slice, ties: ties, countsTiesOnce: clause.countsTiesOnce, demand) {
           below throws(SQLError) in
           try open(run, context, below)
         }
@@ -376,6 +379,12 @@ extension PlanNode {
   fileprivate var keepsFirstRows: Bool {
     if case .exchange(let exchange) = operation { return exchange.keepsFirstRows }
     return if case .top? = scan?.output { true } else { false }
+  }
+
+  /// Whether it is a scan that makes no groups. At a leader it yields no more rows than its caller's bound.
+  fileprivate var scansRows: Bool {
+    guard let scan else { return false }
+    return if case .groups = scan.output { false } else { true }
   }
 
   fileprivate var hasEffects: Bool {

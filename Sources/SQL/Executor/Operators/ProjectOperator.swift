@@ -12,6 +12,7 @@ final class Projection: Sendable {
   let positions: [Int]?
   private let widthMin: Int
   private let keepsOrder: Bool
+  private let repeatsColumn: Bool
 
   /// No estimate of memory counts the slots that a shortened row keeps.
   private static let unusedSlotsMax = 2
@@ -26,6 +27,7 @@ final class Projection: Sendable {
     self.output = positions.count == output.count ? [] : output.map { CompiledExpression($0) }
     widthMin = positions.max().map { $0 + 1 } ?? 0
     keepsOrder = zip(positions, positions.dropFirst()).allSatisfy(<)
+    repeatsColumn = Set(positions).count < positions.count
   }
 
   /// Whether its output may be larger than its input.
@@ -52,6 +54,12 @@ final class Projection: Sendable {
     for place in positions.indices { row.swapAt(place, positions[place]) }
     while row.count > positions.count { row.removeLast() }
     return row
+  }
+
+  /// The output of a row that the caller will fill anew. The values move, which spares counting their references.
+  func output(emptying row: inout Row, _ context: EvaluationContext) throws(SQLError) -> Row {
+    guard let positions, !repeatsColumn, widthMin <= row.count else { return try output(of: row, context) }
+    return row.take(at: positions)
   }
 
   func output(of row: Row, _ context: EvaluationContext) throws(SQLError) -> Row {

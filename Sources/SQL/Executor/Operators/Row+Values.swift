@@ -9,6 +9,12 @@ extension Row {
     return true
   }
 
+  /// Moves some values into a new row, and leaves NULLs in their places.
+  mutating func take(at positions: [Int]) -> Row {
+    var values = mutableSpan
+    return positions.map { exchange(&values[$0], with: .null) }
+  }
+
   /// Gives the row new values. It keeps its memory where that is its own and has enough of them.
   @inline(__always)
   mutating func assign<Failure>(count width: Int, _ value: (Int) throws(Failure) -> Datum) throws(Failure) {

@@ -28,8 +28,8 @@ final class Run {
   /// That of the executor. Reading it there would copy the executor for each row.
   private var budget: RowBudget?
   private let context: EvaluationContext
-  /// The `workLeft` at which a leader reads the clock again, and its first reading.
-  private var nextCheck = 0
+  /// The `workLeft` below which a leader reads the clock again, and its first reading. The gateway checks each charge.
+  private var nextCheck = Int.max
   private var start: Int64?
 
   /// A leader's event loop also drives consensus. This much takes a few milliseconds.
@@ -107,14 +107,18 @@ final class Run {
   }
 
   /// - Throws: 54000 beyond a leader's budget. No client sees it: the gateway runs the query then.
+  @inline(__always)
   func charge(_ work: Int) throws(SQLError) {
     workLeft -= work
+    if workLeft < nextCheck { try check(after: work) }
+  }
+
+  private func check(after work: Int) throws(SQLError) {
     guard tablet != nil else {
       // The pause moves the query from the session's loop to a query thread.
       if budget?.runsOut(with: work) == true { workLeft = -1 }
       return
     }
-    guard workLeft < nextCheck else { return }
     let now = context.clock()
     guard workLeft >= 0, now &- (start ?? now) < Self.leaderMicrosecondsMax else {
       throw SQLError(.programLimitExceeded, "the query is too long for its leader")
@@ -127,9 +131,11 @@ final class Run {
   @discardableResult
   func charge(for row: Row) throws(SQLError) -> Int {
     let size = row.sizeEstimate
-    try charge(rowCost + size / Self.bytesPerRow)
+    try charge(rowOf: size)
     return size
   }
+
+  func charge(rowOf bytes: Int) throws(SQLError) { try charge(rowCost + bytes / Self.bytesPerRow) }
 
   /// Whether the operator has to yield `Step.pause` now.
   func takesPause() -> Bool {

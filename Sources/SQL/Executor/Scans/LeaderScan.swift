@@ -11,22 +11,18 @@ final class LeaderScan: Operator {
   final class Search: Sendable {
     let relation: TableDescriptor
     let keys: KeyPlan
-    let use: RelationUse
+    let columns: ReadColumns
     /// Where the rows are index entries or keys of other rows: their test, and the primary key that they lead to.
     let toRow: Projection?
     /// Set for an inverted index.
     let terms: RareTerms?
-    /// The relation's number of columns.
-    let width: Int
 
-    init(_ relation: TableDescriptor, _ keys: KeyPlan, _ use: RelationUse, toRow: Projection?, terms: RareTerms? = nil)
-    {
+    init(_ relation: TableDescriptor, _ keys: KeyPlan, _ columns: ReadColumns, toRow: Projection?, terms: RareTerms?) {
       self.relation = relation
       self.keys = keys
-      self.use = use
+      self.columns = columns
       self.toRow = toRow
       self.terms = terms
-      width = relation.columns.count
     }
 
     func selection(_ context: EvaluationContext) throws(SQLError) -> KeySelection? {
@@ -39,12 +35,11 @@ final class LeaderScan: Operator {
     let searches: [Search]
     /// The relation whose rows the expressions read.
     let relation: TableDescriptor
-    let use: RelationUse
+    let columns: ReadColumns
     fileprivate let projection: Projection
     /// Where the entries of an inverted index may prove a part of the filter: the projection without that part.
     fileprivate let proven: (proof: TermProof, projection: Projection)?
     fileprivate let grouping: GroupOperator.Compiled?
-    fileprivate let width: Int
     /// Whether it gathers the keys of all rows from index entries before it reads one.
     fileprivate let isGathered: Bool
     fileprivate let isBackward: Bool
@@ -53,13 +48,6 @@ final class LeaderScan: Operator {
 
     init(_ scan: TableScan, of node: PlanNode) throws(SQLError) {
       let table = scan.access.table
-      func use(_ relation: TableDescriptor, by expressions: [Expression?]) throws(SQLError) -> RelationUse {
-        let columns = Set(expressions.flatMap { $0?.columnsUsed ?? [] }).sorted()
-        guard columns.allSatisfy(relation.columns.indices.contains) else {
-          throw SQLError(.internalError, "a scan names a column that its relation does not have")
-        }
-        return RelationUse(relation, columns: columns, of: table)
-      }
       func search(_ way: RowChoice) throws(SQLError) -> Search {
         var (relation, keys, positions, filter): (TableDescriptor, KeyPlan, [Int], Expression?)
         var terms: RareTerms?
@@ -71,15 +59,16 @@ final class LeaderScan: Operator {
           terms = RareTerms(path)
         }
         let key = positions.map { Expression.column($0, relation.columns[$0].type) }
+        let columns = try ReadColumns(of: relation, in: table, by: key + [filter])
         return Search(
-          relation, keys, try use(relation, by: key + [filter]), toRow: Projection(key, where: filter), terms: terms)
+          relation, keys, columns, toRow: Projection(key, where: filter), terms: terms)
       }
       relation = if case .indexOnly(let path) = scan.access { path.relation } else { table }
-      self.use = try use(relation, by: scan.output.expressions + [scan.filter])
+      columns = try ReadColumns(of: relation, in: table, by: scan.output.expressions + [scan.filter])
       if case .index(let path) = scan.access {
         searches = try ([.index(path)] + path.others).map(search)
       } else {
-        searches = [Search(relation, scan.access.searches[0].keys, self.use, toRow: nil)]
+        searches = [Search(relation, scan.access.searches[0].keys, columns, toRow: nil, terms: nil)]
       }
       if case .groups(let keys, let aggregates) = scan.output {
         (projection, grouping) = (Projection([], where: scan.filter), try GroupOperator.Compiled(by: keys, aggregates))
@@ -91,7 +80,6 @@ final class LeaderScan: Operator {
       } else {
         proven = nil
       }
-      width = relation.columns.count
       isGathered = searches.count > 1 || searches[0].terms != nil
       gate = scan.gate
       isBackward = scan.direction == .backward
@@ -140,7 +128,7 @@ final class LeaderScan: Operator {
     }
     guard try scan.gate?.isTrue([], context) ?? true else { return }
     let search = scan.searches[0]
-    if search.toRow != nil { row = Row(nulls: scan.width) }
+    if search.toRow != nil { row = Row(nulls: scan.columns.width) }
     selection = scan.isGathered ? try gatheredKeys() : try search.selection(context)
   }
 
@@ -162,21 +150,21 @@ final class LeaderScan: Operator {
 
   /// Takes one of the rows that the keys select.
   /// - Returns: whether the batch has room for more.
-  private func take(_ found: Row, by search: Search?) throws(SQLError) -> Bool {
-    guard let toRow = search?.toRow, let positions = toRow.positions else { return try push(found) }
+  private func take(_ found: inout Row, by search: Search?) throws(SQLError) -> Bool {
+    guard let toRow = search?.toRow, let positions = toRow.positions else { return try push(&found) }
     guard try toRow.admits(found, context) else { return true }
     try scan.setKey(&key, from: found, at: positions)
-    guard try tablet.read(scan.use, at: key, into: &row) else { return true }
+    guard try tablet.read(scan.columns.use, at: key, into: &row) else { return true }
     rowsRead += 1
-    try run.charge(for: row)
-    return try push(row)
+    try run.charge(rowOf: scan.columns.size(of: row))
+    return try push(&row)
   }
 
-  private func push(_ row: Row) throws(SQLError) -> Bool {
+  private func push(_ row: inout Row) throws(SQLError) -> Bool {
     guard try projection.admits(row, context) else { return true }
     if try groups?.add(row, context) != nil { return true }
     if rows.count == 1 { rows.reserveCapacity(min(batchRows, Self.firstRoom)) }
-    rows.append(try projection.output(of: row, context))
+    rows.append(try projection.output(emptying: &row, context))
     remaining -= 1
     return rows.count < batchRows
   }
@@ -211,7 +199,7 @@ final class LeaderScan: Operator {
       }
       return count
     } intersect: { [self] ranges throws(SQLError) in
-      let found = try tablet.intersect(search.use, ranges, stepsMax: run.workLeft * Self.stepsPerRow)
+      let found = try tablet.intersect(search.columns.use, ranges, stepsMax: run.workLeft * Self.stepsPerRow)
       try run.charge((found?.stepCount ?? 0) / Self.stepsPerRow)
       return found?.keys
     }
@@ -224,33 +212,35 @@ final class LeaderScan: Operator {
   /// - Parameter search: nil for keys of the scan's own relation.
   /// - Returns: the keys that are left.
   private func visit(
-    _ selection: KeySelection, of search: Search?, _ take: (Row, Search?) throws(SQLError) -> Bool
+    _ selection: KeySelection, of search: Search?, _ take: (inout Row, Search?) throws(SQLError) -> Bool
   ) throws(SQLError) -> KeySelection? {
-    let use = search?.use ?? scan.use
+    let columns = search?.columns ?? scan.columns
     var found = exchange(&run.storedRow, with: [])
     defer { run.storedRow = found }
-    found.assign(count: search?.width ?? scan.width) { _ in .null }
+    found.assign(count: columns.width) { _ in .null }
     switch selection {
     case .points(let keys):
       for number in keys.indices {
         let place = scan.isBackward ? keys.count - 1 - number : number
-        guard try tablet.read(use, at: keys[place], into: &found) else {
+        guard try tablet.read(columns.use, at: keys[place], into: &found) else {
           try run.charge(1)
           continue
         }
         rowsRead += 1
-        try run.charge(for: found)
-        if try take(found, search) || number == keys.count - 1 { continue }
+        try run.charge(rowOf: columns.size(of: found))
+        if try take(&found, search) || number == keys.count - 1 { continue }
         return .points(Array(scan.isBackward ? keys[..<place] : keys[(place + 1)...]))
       }
       return nil
     case .ranges(let ranges):
       try run.charge(2 * ranges.count)
-      let end = try tablet.scan(use, ranges, isBackward: scan.isBackward, versionsMax: run.workLeft, into: &found) {
+      let end = try tablet.scan(
+        columns.use, ranges, isBackward: scan.isBackward, versionsMax: run.workLeft, into: &found
+      ) {
         row throws(SQLError) in
         rowsRead += 1
-        try run.charge(for: row)
-        return try take(row, search)
+        try run.charge(rowOf: columns.size(of: row))
+        return try take(&row, search)
       }
       try run.charge(end.versionCount / 2)
       let rest = remaining > 0 ? end.rest(of: ranges, isBackward: scan.isBackward) : []

@@ -234,8 +234,11 @@ extension SQLSession {
 
   /// Gives an executor what it needs to call functions.
   func attachValues(to executor: inout Executor, sink: any ResultSink) {
-    executor.calls = CallsOfStatement(
-      CallingStatement(of: executor, in: catalog), in: self, routines.lockedVersions, codeRoles, sink: sink)
+    executor.calls = calls(of: CallingStatement(of: executor, in: catalog), sink: sink)
+  }
+
+  func calls(of caller: CallingStatement, sink: any ResultSink) -> CallsOfStatement {
+    CallsOfStatement(caller, in: self, routines.lockedVersions, codeRoles, sink: sink)
   }
 
   /// The value of an expression that reads no row.

@@ -25,8 +25,8 @@ extension SQLSession {
   }
 
   private func prepareWrites(of executor: inout Executor, reading scope: SessionOfWrites.Scope, sink: any ResultSink) {
-    attachValues(to: &executor, sink: sink)
     let caller = CallingStatement(of: executor, in: catalog)
+    executor.calls = calls(of: caller, sink: sink)
     let statement = WritingStatement(
       SessionOfWrites(self, for: caller, reading: scope, sink: sink), deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart,

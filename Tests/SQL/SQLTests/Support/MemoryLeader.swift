@@ -71,7 +71,7 @@ private final class MemoryTablet: LeaderRows {
 
   func scan(
     _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
-    _ take: (Row) throws(SQLError) -> Bool
+    _ take: (inout Row) throws(SQLError) -> Bool
   ) throws(SQLError) -> ScanEnd {
     guard ranges.allSatisfy({ plane.catalog.map.parts(of: $0).allSatisfy { $0.tablet == id } }) else {
       throw SQLError(.internalError, "keys of another tablet")
@@ -81,7 +81,7 @@ private final class MemoryTablet: LeaderRows {
       for column in relation.columns { row[column] = stored[column] }
       guard rowsRead < rowsMax else { throw SQLError(.programLimitExceeded, "the leader stops") }
       rowsRead += 1
-      if try !take(row) { return ScanEnd(stop: key, versionCount: 0) }
+      if try !take(&row) { return ScanEnd(stop: key, versionCount: 0) }
     }
     return ScanEnd(stop: nil, versionCount: 0)
   }
