@@ -108,8 +108,7 @@ extension BackendMessage {
     out.writeMessage("T") { out in
       out.writeInteger(UInt16(clamping: columns.count))
       for column in columns {
-        out.writeCString(column.name, encoding)
-        out.writeFields(byteCount: 18) { fields in
+        out.writeCString(column.name, encoding, followedBy: 18) { fields in
           fields.add(column.tableOID)
           fields.add(column.attributeNumber)
           fields.add(column.type.oid)
@@ -178,23 +177,24 @@ extension ByteBuffer {
   /// Writes a string and a NUL. A NUL inside the string would end it early for the client and put the stream out of
   /// sync, so it goes out as a space.
   mutating func writeCString(_ string: String, _ encoding: ClientEncoding = .utf8) {
-    if !encoding.converts, !string.hasNUL {
-      var string = string
-      return string.withUTF8 { bytes in
-        writeFields(byteCount: bytes.count + 1) { fields in
-          fields.add(UnsafeRawBufferPointer(bytes))
-          fields.add(0 as UInt8)
-        }
+    writeCString(string, encoding, followedBy: 0) { _ in }
+  }
+
+  /// The same, with fields of so many bytes behind it.
+  @inline(__always)
+  fileprivate mutating func writeCString(
+    _ string: String, _ encoding: ClientEncoding, followedBy byteCount: Int, _ rest: (inout Fields) -> Void
+  ) {
+    func write(_ text: UnsafeRawBufferPointer) {
+      writeFields(byteCount: text.count + 1 + byteCount) { fields in
+        fields.add(text)
+        fields.add(0 as UInt8)
+        rest(&fields)
       }
     }
-    let start = writerIndex
-    let count = encoding.converts ? writeBytes(encoding.bytes(showing: string)) : writeString(string)
-    if string.hasNUL {
-      for index in start..<start + count where getInteger(at: index, as: UInt8.self) == 0 {
-        setInteger(UInt8(ascii: " "), at: index)
-      }
-    }
-    writeInteger(0 as UInt8)
+    guard encoding.converts || string.hasNUL else { return string.utf8.span.withUnsafeBytes(write) }
+    let bytes = encoding.converts ? encoding.bytes(showing: string) : Array(string.utf8)
+    bytes.map { $0 == 0 ? UInt8(ascii: " ") : $0 }.withUnsafeBytes(write)
   }
 
   fileprivate mutating func writeField(_ code: Unicode.Scalar, _ value: String?, _ encoding: ClientEncoding) {

@@ -86,12 +86,15 @@ final class NodeRows: LeaderRows {
   init(
     _ request: LeaderRequest, in directory: TabletDirectory, replicas: [TabletID: TabletReplica], from origin: NodeID?
   ) {
-    (self.request, self.directory, self.replicas, self.origin) = (request, directory, replicas, origin)
     let environment = directory.hosts[0].environment
     faults = environment.runtime.faults
-    (catalog, answer, earliest) = (
-      environment.catalog.current, LeaderAnswer(node: environment.node), request.read.tablet
-    )
+    catalog = environment.catalog.current
+    answer = LeaderAnswer(node: environment.node)
+    earliest = request.read.tablet
+    self.request = request
+    self.directory = directory
+    self.replicas = replicas
+    self.origin = origin
   }
 
   func run() -> Outcome {

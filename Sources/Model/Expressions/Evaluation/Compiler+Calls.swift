@@ -85,19 +85,10 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
   case .binary(let body):
     let (a, b) = (lanes[0].value, lanes[1].value)
     if case .constant(let y, _) = arguments[1], !y.isNull {
-      return { (row, context) throws(SQLError) -> Datum in
-        let x = try a(row, context)
-        if isStrict && x.isNull { return .null }
-        if mayTakeLong { try context.checkCancellation() }
-        return try demand.run(claiming: demand.bytes(for: x, y)) { () throws(SQLError) in try body(x, y) }
-      }
+      return { (row, context) throws(SQLError) -> Datum in try function.call(body, try a(row, context), y, context) }
     }
     return { (row, context) throws(SQLError) -> Datum in
-      let x = try a(row, context)
-      let y = try b(row, context)
-      if isStrict && (x.isNull || y.isNull) { return .null }
-      if mayTakeLong { try context.checkCancellation() }
-      return try demand.run(claiming: demand.bytes(for: x, y)) { () throws(SQLError) in try body(x, y) }
+      try function.call(body, try a(row, context), try b(row, context), context)
     }
   case .general(let body) where lanes.count == 2:
     let (a, b) = (lanes[0].value, lanes[1].value)

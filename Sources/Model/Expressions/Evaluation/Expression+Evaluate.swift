@@ -75,6 +75,10 @@ extension Expression {
     _ id: FunctionID, _ arguments: [Expression], _ row: [Datum], _ context: EvaluationContext, _ depth: Int
   ) throws(SQLError) -> Datum {
     guard let function = FunctionCatalog.function(id) else { throw .unknownFunction(id) }
+    if arguments.count == 2, case .binary(let body) = function.implementation {
+      let x = try arguments[0].evaluate(row, context, depth: depth)
+      return try function.call(body, x, try arguments[1].evaluate(row, context, depth: depth), context)
+    }
     var gathered = GatheredValues(count: arguments.count)
     for argument in arguments { try gathered.append(try argument.evaluate(row, context, depth: depth)) }
     return try function.call(gathered.values, types: arguments.map(\.type), context)
@@ -216,6 +220,16 @@ extension BuiltinFunction {
     return try demand.run(claiming: demand.bytes(for: arguments)) { () throws(SQLError) in
       try compute(implementation, arguments, types, context)
     }
+  }
+
+  /// The same for two arguments, which need no list.
+  @inline(__always)
+  func call(_ body: (Datum, Datum) throws(SQLError) -> Datum, _ x: Datum, _ y: Datum, _ context: EvaluationContext)
+    throws(SQLError) -> Datum
+  {
+    if isStrict && (x.isNull || y.isNull) { return .null }
+    if cost == nil { try context.checkCancellation() }
+    return try demand.run(claiming: demand.bytes(for: x, y)) { () throws(SQLError) in try body(x, y) }
   }
 
   @inline(__always)
