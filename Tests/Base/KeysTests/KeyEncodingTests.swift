@@ -241,7 +241,9 @@ import Values
     for _ in 0..<20_000 {
       let (prefix, key) = (bytes(), bytes())
       guard let range = KeyRange(prefix: prefix) else { continue }
-      guard range.contains(key) == key.starts(with: prefix) else {
+      guard range.contains(key) == key.starts(with: prefix),
+        KeyRange.isSuccessor(key, ofPrefix: prefix) == (key == range.upper)
+      else {
         Issue.record("\(key) in the range of \(prefix); \(seed)")
         return
       }

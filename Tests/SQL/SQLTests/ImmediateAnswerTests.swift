@@ -29,6 +29,8 @@ import Values
       Query(sql: "SELECT v FROM pairs WHERE a = $1", parameters: ["1"]),
       Query(sql: "SELECT id FROM t WHERE id IN (1, 2)"),
       Query(sql: "SELECT id FROM t WHERE id = $1 LIMIT 0", parameters: ["3"]),
+      Query(sql: "SELECT s, id, s FROM t WHERE id > $1", parameters: ["3"]),
+      Query(sql: "SELECT s FROM t WHERE id > $1 ORDER BY id LIMIT 2 OFFSET 1", parameters: ["3"]),
       Query(sql: "SELECT count(*) FROM t WHERE id = $1", parameters: ["3"]),
       Query(sql: "SELECT s FROM t WHERE n >= $1 ORDER BY n DESC LIMIT 2 OFFSET 1", parameters: ["30"]),
       Query(sql: "SELECT n % 3, max(s) FROM t GROUP BY 1 HAVING count(*) > 2 ORDER BY 2 DESC"),

@@ -20,6 +20,8 @@ package final class SpillSources: Sendable {
 
   private static let recentMax = 8
 
+  package init() {}
+
   package var tablets: [TabletID] {
     state.withLock { state in
       state.lookUp()
