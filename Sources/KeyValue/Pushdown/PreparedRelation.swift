@@ -11,14 +11,11 @@ final class PreparedRelation: RelationEvaluator {
   private let table: TableDescriptor
   private let rules: RowRules
   private let node: NodeEvaluator
-  /// Blind writes evaluate nothing, so they share a context.
-  private let blindContext: EvaluationContext
 
   init(_ table: TableDescriptor, on node: NodeEvaluator) {
     self.table = table
     self.node = node
     rules = RowRules(table)
-    blindContext = node.context(until: nil)
   }
 
   var hasCheapChecks: Bool { rules.areCheap }
@@ -42,16 +39,13 @@ final class PreparedRelation: RelationEvaluator {
   func writes(of mutation: TableMutation, firstKey: [UInt8]?, by reader: RowReader, in target: WriteTarget)
     throws(MVCCError) -> EvaluatedMutation
   {
-    let context = mutation.isBlind ? blindContext : node.context(until: target.isCanceled)
-    var run = MutationRun(mutation, reading: reader, in: target, rules, context)
+    var run = MutationRun(mutation, reading: reader, in: target, rules, node.context(until: target.isCanceled))
     switch mutation.mutation {
-    case .insert(let rows, _) where mutation.isBlind: try run.replace(rows, firstKey: firstKey)
     case .insert(let rows, .fail): try run.insert(rows, skipsTaken: false, firstKey: firstKey)
     case .insert(let rows, .doNothing): try run.insert(rows, skipsTaken: true, firstKey: firstKey)
     case .insert(let rows, .update(let assignments, let filter)):
       try run.put(rows, assigning: assignments, where: filter)
     case .update(let selection, let filter, let assignments): try run.update(selection, filter: filter, assignments)
-    case .delete(.points(let keys), _) where mutation.isBlind: try run.erase(keys)
     case .delete(let selection, let filter): try run.delete(selection, filter: filter)
     }
     return run.finish()

@@ -2,6 +2,7 @@ import Expressions
 import MVCC
 import Operations
 import Schema
+import Tablet
 import Values
 
 extension MutationRun {
@@ -12,6 +13,6 @@ extension MutationRun {
     guard filter == nil, takesProposed, assigned.count + table.keyPositions.count == width else {
       throw .statement(SQLError(.internalError, "a tablet does not resolve the conflicts of an insert"))
     }
-    try replace(rows, firstKey: nil)
+    for row in rows { try put(row, at: try target.key(of: row), replacing: nil) }
   }
 }

@@ -103,9 +103,7 @@ struct MutationRun {
   /// Writes a row, in the place of another one or of none, and counts it.
   mutating func put(_ row: Row, at key: [UInt8], replacing old: Row?) throws(MVCCError) {
     try Self.checking { () throws(SQLError) in
-      var packed: [UInt8] = []
-      try target.codec.encode(row, into: &packed, clusterVersion: target.catalog.clusterVersion)
-      try pending.put(DocumentWrite(documentKey: key, packedRow: packed))
+      try pending.put(target.write(of: row, at: key))
       try affected(row, RowChange(old: old, new: row))
     }
   }
@@ -114,12 +112,6 @@ struct MutationRun {
     try Self.checking { () throws(SQLError) in
       try pending.put(DocumentWrite(documentKey: key, packedRow: nil, fate: movesRows ? .moved : .deleted))
     }
-  }
-
-  /// Leaves a tombstone at each key, whatever is there.
-  mutating func erase(_ keys: [[UInt8]]) throws(MVCCError) {
-    for key in keys { try putTombstone(at: key) }
-    result.affectedCount += keys.count
   }
 
   /// Counts a row, and evaluates `RETURNING` over it.

@@ -64,14 +64,12 @@ package final class WriteTarget: Sendable {
       keys.reserveCapacity(rows.count)
       var isSorted = true
       for row in rows {
-        let key: [UInt8]
-        do { key = try table.documentKey(for: row) } catch { throw .statement(error) }
+        let key = try key(of: row)
         if let last = keys.last, !KeyRange.isLess(last, key) { isSorted = false }
         keys.append(key)
       }
       // Rows of a load mostly come in order.
       if !isSorted { keys = Set(keys).sorted { KeyRange.isLess($0, $1) } }
-      try requireInside(.points(keys))
       return .keys(keys)
     case .update(let selection, _, let assignments):
       try requireInside(selection)
@@ -106,12 +104,50 @@ package final class WriteTarget: Sendable {
     _ mutation: TableMutation, reading store: any Store, overlay: OverlayView? = nil, firstKey: [UInt8]? = nil
   ) throws(MVCCError) -> EvaluatedMutation {
     try requireMatch(mutation)
-    let reader = RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: overlay)
     switch mutation.mutation {
-    case .insert: break
-    case .update(let selection, _, _), .delete(let selection, _): try requireInside(selection)
+    case .insert(let rows, _): if mutation.isBlind { return try put(rows, firstKey: firstKey) }
+    case .update(let selection, _, _): try requireInside(selection)
+    case .delete(let selection, _):
+      try requireInside(selection)
+      if mutation.isBlind, case .points(let keys) = selection { return try erase(keys, areMoved: mutation.movesRows) }
     }
+    let reader = RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: overlay)
     return try evaluator.writes(of: mutation, firstKey: firstKey, by: reader, in: self)
+  }
+
+  /// Packs rows, whatever is at their keys.
+  private func put(_ rows: [Row], firstKey: [UInt8]?) throws(MVCCError) -> EvaluatedMutation {
+    var pending = PendingWrites(limits: limits)
+    for row in rows {
+      let key = if rows.count == 1, let firstKey { firstKey } else { try key(of: row) }
+      do { try pending.put(write(of: row, at: key)) } catch { throw .statement(error) }
+    }
+    return EvaluatedMutation(writes: pending.writes, result: MutationResult(affectedCount: rows.count, returned: []))
+  }
+
+  /// Leaves a tombstone at each key, whatever is there.
+  private func erase(_ keys: [[UInt8]], areMoved: Bool) throws(MVCCError) -> EvaluatedMutation {
+    var pending = PendingWrites(limits: limits)
+    for key in keys {
+      let tombstone = DocumentWrite(documentKey: key, packedRow: nil, fate: areMoved ? .moved : .deleted)
+      do { try pending.put(tombstone) } catch { throw .statement(error) }
+    }
+    return EvaluatedMutation(writes: pending.writes, result: MutationResult(affectedCount: keys.count, returned: []))
+  }
+
+  /// - Throws: `wrongTablet` where the tablet does not have the row's key.
+  package func key(of row: Row) throws(MVCCError) -> [UInt8] {
+    let key: [UInt8]
+    do { key = try table.documentKey(for: row) } catch { throw .statement(error) }
+    guard bounds.contains(key) else { throw .wrongTablet }
+    return key
+  }
+
+  /// The row in its stored form.
+  package func write(of row: Row, at key: [UInt8]) throws(SQLError) -> DocumentWrite {
+    var packed: [UInt8] = []
+    try codec.encode(row, into: &packed, clusterVersion: catalog.clusterVersion)
+    return DocumentWrite(documentKey: key, packedRow: packed)
   }
 
   /// The keys of the rows that the mutation would change as of a time, sorted: what has to be locked before it is

@@ -1,10 +1,9 @@
 import Keys
-import MVCC
 import Values
 
 /// The writes of a mutation that is being evaluated: each document once, in the order in which they were first met.
-struct PendingWrites {
-  private(set) var writes: [DocumentWrite] = []
+package struct PendingWrites {
+  package private(set) var writes: [DocumentWrite] = []
   /// Whether they came in key order so far, as those of a load do. Then they are searched as they are.
   private var isInOrder = true
   /// Where each document is among them, if they are out of order.
@@ -12,10 +11,10 @@ struct PendingWrites {
   private var byteCount = 0
   private let limits: MutationLimits
 
-  init(limits: MutationLimits) { self.limits = limits }
+  package init(limits: MutationLimits) { self.limits = limits }
 
   /// What the mutation has made of a document so far; nil if nothing.
-  subscript(documentKey: [UInt8]) -> DocumentWrite? { place(of: documentKey).map { writes[$0] } }
+  package subscript(documentKey: [UInt8]) -> DocumentWrite? { place(of: documentKey).map { writes[$0] } }
 
   private func place(of documentKey: [UInt8]) -> Int? {
     guard isInOrder else { return places[documentKey] }
@@ -29,7 +28,7 @@ struct PendingWrites {
   }
 
   /// - Throws: 54000 if the mutation grows beyond its limits.
-  mutating func put(_ write: DocumentWrite) throws(SQLError) {
+  package mutating func put(_ write: DocumentWrite) throws(SQLError) {
     guard write.byteCount <= MutationLimits.rowBytesMax else {
       throw SQLError(
         .programLimitExceeded, "row is too big: size \(write.byteCount), maximum size \(MutationLimits.rowBytesMax)",
