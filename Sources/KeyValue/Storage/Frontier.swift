@@ -25,14 +25,7 @@ extension Frontier {
 
   /// Index, term and time, 8 bytes each, big-endian.
   var encoded: [UInt8] {
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(Self.byteCount)
-    for field in [index, term, hybridTime.rawValue] {
-      for shift in stride(from: UInt64(56), through: 0, by: -8) {
-        bytes.append(UInt8(truncatingIfNeeded: field >> shift))
-      }
-    }
-    return bytes
+    unsafe withUnsafeBytes(of: (index.bigEndian, term.bigEndian, hybridTime.rawValue.bigEndian)) { unsafe Array($0) }
   }
 
   init(decoding bytes: [UInt8]) throws(StorageError) {

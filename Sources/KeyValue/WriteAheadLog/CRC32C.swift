@@ -8,15 +8,15 @@ package struct CRC32C {
 
   /// A checksum that differs from log to log.
   init(seed: UInt64) {
-    withUnsafeBytes(of: seed.littleEndian) { add(Array($0)[...]) }
+    withUnsafeBytes(of: seed.littleEndian) { add($0.assumingMemoryBound(to: UInt8.self)) }
   }
 
-  mutating func add(_ bytes: ArraySlice<UInt8>) {
-    bytes.withUnsafeBufferPointer { buffer in
-      guard let start = buffer.baseAddress else { return }
-      // The library takes a signed 32-bit length; nothing that is checked here is near that.
-      state = apus_crc32c(start, CInt(buffer.count), state)
-    }
+  mutating func add(_ bytes: ArraySlice<UInt8>) { bytes.withUnsafeBufferPointer { add($0) } }
+
+  private mutating func add(_ buffer: UnsafeBufferPointer<UInt8>) {
+    guard let start = buffer.baseAddress else { return }
+    // The library takes a signed 32-bit length; nothing that is checked here is near that.
+    state = apus_crc32c(start, CInt(buffer.count), state)
   }
 
   var value: UInt32 { ~state }

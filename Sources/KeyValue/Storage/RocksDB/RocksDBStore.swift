@@ -71,10 +71,7 @@ final class RocksDBStore: PlainStore {
         }
       }
     }
-    unsafe (Self.frontierKey + frontier.encoded).withUnsafeBytes { bytes in
-      let start = unsafe bytes.baseAddress!.assumingMemoryBound(to: CChar.self)
-      unsafe rocksdb_writebatch_put(native, start, 1, start + 1, Frontier.byteCount)
-    }
+    unsafe withBytes(Self.frontierKey, frontier.encoded) { unsafe rocksdb_writebatch_put(native, $0, $1, $2, $3) }
     RocksDBHandle.stopCounting()
     try writer.withLock { _ throws(StorageError) in
       frontier.requireNotBefore(appliedFrontier)
@@ -157,7 +154,7 @@ final class RocksDBStore: PlainStore {
 
   func approximateSize(lower: [UInt8], upper: [UInt8]) -> Int {
     guard let database = state.withLock(\.database) else { return 0 }
-    return unsafe withStoredKeys(ColumnFamily.regular.stored(lower), ColumnFamily.regular.stored(upper)) {
+    return unsafe withBytes(ColumnFamily.regular.stored(lower), ColumnFamily.regular.stored(upper)) {
       lower, lowerCount, upper, upperCount in
       var (lower, upper): (UnsafePointer<CChar>?, UnsafePointer<CChar>?) = unsafe (lower, upper)
       var (lowerCount, upperCount) = (lowerCount, upperCount)
@@ -169,16 +166,15 @@ final class RocksDBStore: PlainStore {
     }
   }
 
-  /// Calls `body` with where two keys lie that are as the engine has them.
-  private func withStoredKeys<T>(
-    _ lower: [UInt8], _ upper: [UInt8], _ body: (UnsafePointer<CChar>, Int, UnsafePointer<CChar>, Int) -> T
+  /// Calls `body` with the starts and the lengths of two byte strings, neither of which is empty.
+  private func withBytes<T>(
+    _ first: [UInt8], _ second: [UInt8], _ body: (UnsafePointer<CChar>, Int, UnsafePointer<CChar>, Int) -> T
   ) -> T {
-    unsafe lower.withUnsafeBytes { lower in
-      unsafe upper.withUnsafeBytes { upper in
-        // Neither is empty: each begins with its family.
+    unsafe first.withUnsafeBytes { first in
+      unsafe second.withUnsafeBytes { second in
         unsafe body(
-          lower.baseAddress!.assumingMemoryBound(to: CChar.self), lower.count,
-          upper.baseAddress!.assumingMemoryBound(to: CChar.self), upper.count)
+          first.baseAddress!.assumingMemoryBound(to: CChar.self), first.count,
+          second.baseAddress!.assumingMemoryBound(to: CChar.self), second.count)
       }
     }
   }
@@ -265,7 +261,7 @@ final class RocksDBStore: PlainStore {
     let database = try openDatabase()
     defer { spares.drop() }
     try StorageError.check { message in
-      unsafe withStoredKeys(lower, upper) {
+      unsafe withBytes(lower, upper) {
         unsafe rocksdb_delete_file_in_range(database.pointer, $0, $1, $2, $3, message)
       }
     }
@@ -292,7 +288,7 @@ final class RocksDBStore: PlainStore {
     // The C interface does not say whether this worked, but the database counts its failures.
     let failures = property("rocksdb.background-errors")
     if let range {
-      unsafe withStoredKeys(range.lower, range.upper) { lower, lowerCount, upper, upperCount in
+      unsafe withBytes(range.lower, range.upper) { lower, lowerCount, upper, upperCount in
         unsafe rocksdb_compact_range_opt(database.pointer, options, lower, lowerCount, upper, upperCount)
       }
     } else {
