@@ -140,10 +140,12 @@ final class RoutineFrame {
   var isOfPolicy = false
   var mayEndTransaction = false
 
-  init(_ site: CallSite, _ arguments: Row, sink: any ResultSink) {
+  /// - Parameter start: a value for each variable; nil for NULLs.
+  init(_ site: CallSite, _ arguments: Row, from start: Row? = nil, sink: any ResultSink) {
     let routine = site.routine
     (self.site, self.routine, self.sink) = (site, routine, sink)
-    var (values, declarations) = (Row(nulls: routine.rules.count), routine.declarations)
+    var values = start ?? Row(nulls: routine.rules.count)
+    var declarations = routine.declarations
     for (variable, argument, lacksShape) in routine.inputs {
       values[variable] = arguments[argument]
       if lacksShape { declarations[variable].type = routine.type(of: values[variable], declarations[variable].type) }

@@ -132,8 +132,7 @@ final class TriggerCalls: @unchecked Sendable {
 private final class TriggerFunction {
   let site: CallSite
   let layout: RowLayout
-  /// `TG_OP` and its kin.
-  private var facts: [(variable: Int, value: TypedValue)] = []
+  private var start: Row?
 
   init(conditionOf event: TriggerEvent, in session: isolated SQLSession) throws(SQLError) {
     let key = CompiledRoutine.Key(id: event.trigger.owner?.partition ?? event.table.id, trigger: event.trigger.name)
@@ -157,7 +156,7 @@ private final class TriggerFunction {
       try PreparedTrigger(of: event, partition: kind.partition, in: session)
     }
     layout = prepared.layout
-    facts = prepared.facts
+    start = prepared.start
     site = CallSite(prepared.routine, of: prepared.object, within: session.context(of: event, isOfCondition: false))
     site.triggerDepth = event.actionOwner == nil ? 1 : 2
     if event.actionOwner == nil, caller.hasSnapshot { site.statement = caller }
@@ -166,10 +165,10 @@ private final class TriggerFunction {
   func frame(for event: TriggerEvent, sink: any ResultSink) -> RoutineFrame {
     let (new, old) = (layout.record(event.change.new), layout.record(event.change.old))
     guard let first = site.routine.program.firstOfTrigger else { return RoutineFrame(site, [new, old], sink: sink) }
-    let (frame, rowType) = (RoutineFrame(site, [], sink: sink), site.routine.result.type)
+    let frame = RoutineFrame(site, [], from: start, sink: sink)
+    let rowType = site.routine.result.type
     frame.declare(first, TypedValue(new, rowType))
     frame.declare(first + 1, TypedValue(old, rowType))
-    for (variable, value) in facts { frame.declare(variable, value) }
     guard event.trigger.hasTransitionTable else { return frame }
     for (place, variable) in TriggerVariable.allCases.enumerated() where [.newTable, .oldTable].contains(variable) {
       guard let name = variable == .newTable ? event.trigger.newTable : event.trigger.oldTable else { continue }
@@ -189,7 +188,8 @@ final class PreparedTrigger {
   fileprivate let object: TableDescriptor
   fileprivate let routine: CompiledRoutine
   fileprivate let layout: RowLayout
-  fileprivate var facts: [(variable: Int, value: TypedValue)] = []
+  /// The variables at the start of a call: `TG_OP` and its kin have their values, and all others are NULL.
+  fileprivate var start: Row
 
   fileprivate init(of event: TriggerEvent, partition: Int16?, in session: isolated SQLSession) throws(SQLError) {
     let table = event.table
@@ -213,10 +213,13 @@ final class PreparedTrigger {
         function, fields: columns.map { RecordValue.Field(name: $0.name, type: $0.collatedType) },
         domains: columns.map { $0.domain?.type }, in: context)
     }
+    start = Row(nulls: routine.rules.count)
+    guard let first = routine.program.firstOfTrigger else { return }
     for (place, variable) in TriggerVariable.allCases.enumerated()
     where ![.new, .old, .newTable, .oldTable].contains(variable) {
       let (value, type) = variable.value(in: trigger, of: shown ?? table, event.operation)
-      facts.append(((routine.program.firstOfTrigger ?? 0) + place, TypedValue(value, type)))
+      start[first + place] = value
+      routine.declarations[first + place] = Declaration(type)
     }
   }
 }
