@@ -26,7 +26,8 @@ struct Conflicts {
   private let arbiter: Arbiter
   /// False where the entry of an index says enough.
   private let readsRows: Bool
-  private var indexLookUps: ArraySlice<(index: TableWrites.Index, keys: [[UInt8]])> = []
+  /// The next one comes last.
+  private var indexLookUps: [(index: TableWrites.Index, keys: [[UInt8]])] = []
   /// The keys of the table that are still to be looked up, behind the indexes.
   private var documents: [[UInt8]] = []
   /// The key of the row that has each key of the arbiter.
@@ -55,12 +56,13 @@ struct Conflicts {
       if !keys.isEmpty { indexLookUps.append((index, keys)) }
       for entry in rivals[index.relation.id] ?? [] { try note(entry, of: index) }
     }
+    indexLookUps.reverse()
   }
 
   /// Nil once all are made.
   var nextLookUp: LookUp? {
-    if let first = indexLookUps.first {
-      return LookUp(keys: first.keys, relation: first.index.relation, locking: Self.waiting)
+    if let next = indexLookUps.last {
+      return LookUp(keys: next.keys, relation: next.index.relation, locking: Self.waiting)
     }
     return documents.isEmpty
       ? nil : LookUp(keys: documents, relation: arbiter.table, locking: arbiter.locking)
@@ -68,7 +70,7 @@ struct Conflicts {
 
   /// - Parameter found: the rows of `nextLookUp`.
   mutating func take(_ found: SmallDictionary<[UInt8], LockedRow>) throws(SQLError) {
-    if let lookUp = indexLookUps.popFirst() {
+    if let lookUp = indexLookUps.popLast() {
       for key in lookUp.keys { if let entry = found[key]?.row { try note(entry, of: lookUp.index) } }
       return
     }
@@ -94,7 +96,7 @@ struct Conflicts {
   /// The proposed rows come in their order.
   /// - Throws: 21000 where `DO UPDATE` meets a row that the statement has inserted or changed.
   mutating func meet(_ row: Row) throws(SQLError) -> Meeting {
-    precondition(nextLookUp == nil, "a row meets others before they are looked up")
+    precondition(indexLookUps.isEmpty && documents.isEmpty, "a row meets others before they are looked up")
     let own = try arbiter.keys(of: row)
     guard let owner = own.lazy.compactMap({ [owners] in owners[$0] }).first else {
       let document = try arbiter.table.documentKey(for: row)

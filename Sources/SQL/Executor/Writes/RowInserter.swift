@@ -93,11 +93,13 @@ package final class RowInserter: @unchecked Sendable {
   /// - Parameter areAll: whether the command has no others.
   package func store(_ rows: [Row], areAll: Bool = false) async throws(SQLError) {
     if rows.isEmpty { return }
+    precondition(!areAll || writer == nil, "a command has rows before all of its rows")
+    let hasOneRow = areAll && rows.count == 1
     let writer =
       if let writer { writer } else {
-        try openWriter(executor.transaction == nil ? try await executor.inTransaction() : executor)
+        try openWriter(
+          executor.transaction == nil ? try await executor.inTransaction() : executor, hasOneRow: hasOneRow)
       }
-    writer.hasOneRow = areAll && rows.count == 1
     if let conflicts { return try await conflicts.store(rows) }
     for row in rows {
       writer.add(RowChange(old: nil, new: row), by: insert)
@@ -115,13 +117,15 @@ package final class RowInserter: @unchecked Sendable {
   }
 
   /// - Parameter executor: has a transaction.
-  private func openWriter(_ executor: Executor) throws(SQLError) -> RowWriter {
+  private func openWriter(_ executor: Executor, hasOneRow: Bool) throws(SQLError) -> RowWriter {
     let operations = update.map { [insert, $0] } ?? [insert]
     let writer = try RowWriter(
       operations, of: compiled.table, output: output, holdsClaims: false, takesWindows: mayWaitForTriggers, executor)
     self.writer = writer
+    writer.hasOneRow = hasOneRow
     guard let store = writer.store else { return writer }
-    writer.changedKeys = try executor.writingStatement.changedKeys(in: compiled.table.id, isNeeded: update != nil)
+    let mayMeetRowTwice = update != nil && !hasOneRow
+    writer.changedKeys = try executor.writingStatement.changedKeys(in: compiled.table.id, isNeeded: mayMeetRowTwice)
     guard let clause = compiled.conflicts else { return writer }
     conflicts = try ConflictResolver(clause, insert: insert, update: update, writer, store, executor)
     return writer

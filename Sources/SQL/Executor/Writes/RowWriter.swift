@@ -337,7 +337,7 @@ final class RowWriter {
     var returnedBytes = 0
     var start = entries.startIndex
     writtenCount += entries.count
-    let (moves, written) = (statement.moves.filter { $0.table == table.id }, lastWrite)
+    let written = lastWrite
     while start < entries.endIndex {
       let operation = entries[start].operation
       let run = entries[start...].prefix { $0.operation === operation }
@@ -347,10 +347,11 @@ final class RowWriter {
         isOfMerge ? table.triggers.contains(where: \.hasTransitionTable) : operation.steps.hasTransitionTables
       var unsettled = SmallDictionary<Int, Set<Int>>()
       if let ahead = checkAhead(run) { unsettled = try await ahead.unsettled() }
-      for (index, entry) in run.enumerated() {
+      for position in run.indices {
+        let entry = run[position]
         let change = entry.change
         if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
-        for moves in moves where operation.kind == .update {
+        for moves in statement.moves where operation.kind == .update && moves.table == table.id {
           try moves.note(change, of: table, began: beginning, written: written)
         }
         if keepsRows { try keep(change, of: operation) }
@@ -360,7 +361,7 @@ final class RowWriter {
         for place in operation.reactionOrder(for: change) {
           let reaction = operation.reactions[place]
           guard reaction.concerns(change) else { continue }
-          if let unsettled = unsettled[place], !unsettled.contains(index) { continue }
+          if let unsettled = unsettled[place], !unsettled.contains(position - run.startIndex) { continue }
           if reaction.hasCondition, let event = reaction.triggerEvent(for: change, actionOwner: operation.actionOwner) {
             let known = entry.conditions[place]
             if reaction.isOnlyCondition {

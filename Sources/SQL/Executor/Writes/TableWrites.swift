@@ -128,9 +128,6 @@ final class TableWrites: Sendable {
     moves(change) || indexes.contains { $0.makesClaims && !change.keeps($0.columns) }
   }
 
-  /// Whether new values in these columns concern an index.
-  func hasIndex(on columns: [Int]) -> Bool { indexes.contains { $0.columns.contains(where: columns.contains) } }
-
   /// The rows that an update or a delete replaces are locked, and no key occurs twice.
   /// - Parameter models: by the relations of the indexes that have some.
   func writes(of changes: [RowChange], _ parts: Parts, models: [TableID: IndexModels] = [:]) throws(SQLError) -> Writes

@@ -17,8 +17,8 @@ final class TabletChange: @unchecked Sendable {
   /// What follows from the plan.
   final class Compiled: Sendable {
     fileprivate let plan: WritePlan
-    /// Nil for a delete.
-    fileprivate let assigned: [Int]?
+    /// Whether entries of an index go or come with its rows.
+    fileprivate let changesEntries: Bool
     /// Whether a unique or exclusion constraint can refuse the new values.
     fileprivate let mayBeRefused: Bool
     fileprivate let inlinesTriggers: Bool
@@ -29,7 +29,10 @@ final class TabletChange: @unchecked Sendable {
       let expressions = (direct.assignments ?? []).map(\.value) + (direct.filter.map { [$0] } ?? [])
       if expressions.contains(where: { $0.hasPlaceholder() }) { return nil }
       plan = WritePlan(direct, of: change.table, returning: change.returning?.expressions)
-      assigned = direct.assignments?.map(\.column)
+      let assigned = direct.assignments?.map(\.column)
+      changesEntries = change.table.indexes.contains { index in
+        assigned?.contains(where: index.columnsUsed(of: change.table).contains) ?? true
+      }
       mayBeRefused = assigned.map(change.table.hasUniqueColumn) ?? false
       inlinesTriggers = direct.inlinesTriggers
       returnsSubqueries = change.returning?.subqueries.isEmpty == false
@@ -72,7 +75,7 @@ final class TabletChange: @unchecked Sendable {
       try executor.requirePartitions(of: table)
     }
     var step = try plan.step(over: nil, executor.evaluation)
-    if !isDeclined, mayUseLeader, try await runAtLeader(step, output) { return true }
+    if !isDeclined, mayUseLeader, !compiled.changesEntries, try await runAtLeader(step, output) { return true }
     if executor.transaction == nil { executor = try await executor.inTransaction() }
     if let index = plan.index, !step.isNothing {
       step =
@@ -112,8 +115,7 @@ final class TabletChange: @unchecked Sendable {
     if mutation.needsCatalog { return false }
     mutation.wantsChanges =
       operation.returning != nil || !operation.reactions.isEmpty
-      || operation.steps.hasTransitionTables
-      || compiled.assigned.map(store.writes.hasIndex) ?? !table.indexes.isEmpty
+      || operation.steps.hasTransitionTables || compiled.changesEntries
     var early: EarlyChanges?
     if mutation.wantsChanges, !isFew {
       early = EarlyChanges(rowCount: Self.rowsPerPart) { changes throws(SQLError) in
