@@ -199,6 +199,7 @@ package struct KeyValueTransaction: Sendable {
 extension RowBatches {
   /// The rows that are left.
   package func all() async throws(SQLError) -> [Row] {
+    if let readyRows { return readyRows }
     guard var rows = try await next() else { return [] }
     while let batch = try await next() { rows += batch }
     return rows

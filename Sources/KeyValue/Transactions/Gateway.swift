@@ -105,6 +105,7 @@ package final class Gateway: DataPlane, Sendable {
   // MARK: Reads
 
   package func read(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
+    if let rows = LocalRead.rows(of: read, by: self) { return ListedBatches(rows) }
     let catalog = self.catalog
     let table = try table(read.table, version: read.schemaVersion, in: catalog)
     guard !read.needsCatalog else { throw .catalogAtTablet }

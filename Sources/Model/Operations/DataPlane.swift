@@ -24,10 +24,6 @@ package protocol DataPlane: AnyObject, Sendable {
   /// For a `.groups` pipeline the batches hold partial groups, to be merged by the caller.
   func read(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches
 
-  /// The rows of such a read, if they can be had from one tablet without waiting for anything, on the caller's loop; nil if not,
-  /// or if there is anything to say but rows: then `read` does it, or says it. Groups are whole.
-  func readAtOnce(_ read: TableRead) -> [Row]?
-
   /// Runs a query at its tablet's leader.
   func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome
 
@@ -121,7 +117,6 @@ extension DataPlane {
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
   package func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) {}
 
-  package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
   package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { .declined }
   package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) {}
   package func acceptStatements(runBy runner: @escaping HomeRunner) {}
@@ -158,9 +153,13 @@ package protocol RowBatches: AnyObject, Sendable {
 
   /// The same in the form in which they are there.
   func nextBlock() async throws(SQLError) -> RowBlock?
+
+  /// All rows that are left, if they are there already. A reader takes either these or the batches.
+  var readyRows: [Row]? { get }
 }
 
 extension RowBatches {
+  package var readyRows: [Row]? { nil }
   package func nextBlock() async throws(SQLError) -> RowBlock? { try await next().map { .rows($0) } }
 }
 

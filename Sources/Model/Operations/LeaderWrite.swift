@@ -13,22 +13,6 @@ package struct LeaderWrite: Sendable {
     case hold(HeldKeys)
   }
 
-  package enum Outcome {
-    case done(MutationResult)
-    /// The statement takes several steps. Nothing was done.
-    case declined
-    /// The leader is elsewhere, or has to wait. The call yields nil where it declines.
-    case waits(() async throws(SQLError) -> MutationResult?)
-
-    /// Nil unless the leader is done.
-    package var result: MutationResult? { if case .done(let result) = self { result } else { nil } }
-
-    /// Nil where the leader declines.
-    package func awaitResult() async throws(SQLError) -> MutationResult? {
-      if case .waits(let answer) = self { try await answer() } else { result }
-    }
-  }
-
   package var step: Step
   /// A read of another relation that yields primary keys. These take the place of the step's own selection.
   package var keySource: TableRead?

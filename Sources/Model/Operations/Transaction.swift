@@ -114,10 +114,6 @@ package protocol Transaction: AnyObject, Sendable {
     _ read: TableRead, locking: RowLocking?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches
 
-  /// The rows of such a read without locks, if they can be had without waiting for anything, on the caller's loop; nil if
-  /// not, or if there is anything to say but rows: then `read` does it, or says it.
-  func readAtOnce(_ read: TableRead) -> [Row]?
-
   /// As `DataPlane.run`, for a query that is the whole statement. It sees the transaction's writes.
   func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome
 
@@ -130,7 +126,8 @@ package protocol Transaction: AnyObject, Sendable {
   func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome
 
   /// Carries a statement out in one call of its tablet's leader.
-  func run(_ write: LeaderWrite, deadline: Deadline?) -> LeaderWrite.Outcome
+  /// - Returns: nil, with nothing done, where it takes several steps.
+  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
 
   /// A mutation of one relation's rows, in any number of tablets. Neither indexes nor foreign keys follow it.
   /// - Parameter early: the changes that it gets are not in the result.
@@ -213,9 +210,8 @@ extension Transaction {
     throw SQLError(.featureNotSupported, "this snapshot cannot be exported")
   }
   package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement() }
-  package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
   package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { .declined }
-  package func run(_ write: LeaderWrite, deadline: Deadline?) -> LeaderWrite.Outcome { .declined }
+  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
   package func run(
     _ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?
   )

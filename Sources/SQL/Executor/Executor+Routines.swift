@@ -8,9 +8,8 @@ import Values
 
 /// A function of the session that a query calls row after row. A call that only computes stays on the query's thread.
 package protocol RepeatedFunction: AnyObject {
-  /// - Returns: nil where the call needs the session. `value(for:)` has to follow then, and goes on where this has stopped.
-  func valueAtOnce(for arguments: Row) -> Datum?
-  func value(for arguments: Row) async throws(SQLError) -> Datum
+  /// - Returns: with the value, whether the call has stayed there.
+  func value(for arguments: Row) async throws(SQLError) -> (value: Datum, isQuick: Bool)
 }
 
 /// Calls of functions that the session runs.

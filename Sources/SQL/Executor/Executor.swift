@@ -109,31 +109,29 @@ package struct Executor: Sendable {
 
   package func read(_ read: TableRead, locking: RowLocking? = nil) async throws(SQLError) -> any RowBatches {
     if locking != nil { counters?.countWrite() }
-    await budget?.admit(read, in: catalog)
     limits.spillSources?.add(read.selection, in: catalog)
     var read = read
     read.schemaVersion = version(of: read.table, planned: read.schemaVersion)
     read.usesColumnCache = locking == nil && usesColumnCache
-    if let transaction { return try await transaction.read(read, locking: locking, deadline: deadline) }
-    guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
-    read.processID = facts.processID
-    return try await dataPlane.read(read, deadline: deadline)
+    let batches: any RowBatches
+    if let transaction {
+      batches = try await transaction.read(read, locking: locking, deadline: deadline)
+    } else {
+      guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
+      read.processID = facts.processID
+      batches = try await dataPlane.read(read, deadline: deadline)
+    }
+    if let budget, batches.readyRows == nil { await budget.admit(read, in: catalog) }
+    return batches
   }
 
-  package func readAtOnce(_ read: TableRead) -> [Row]? {
-    limits.spillSources?.add(read.selection, in: catalog)
-    return if let transaction { transaction.readAtOnce(read) } else { dataPlane.readAtOnce(read) }
+  func rows(of read: TableRead, locking: RowLocking? = nil) async throws(SQLError) -> any Operator {
+    let batches = try await self.read(read, locking: locking)
+    return if let rows = batches.readyRows { ListedRows(rows) } else { AwaitedRows(batches) }
   }
 
-  /// The rows of a read without locks.
-  func rows(of read: TableRead) async throws(SQLError) -> any Operator {
-    if let found = readAtOnce(read) { ListedRows(found) } else { AwaitedRows(try await self.read(read)) }
-  }
-
-  /// The same for a read of few rows.
-  func allRows(of read: TableRead) async throws(SQLError) -> [Row] {
-    if let found = readAtOnce(read) { found } else { try await self.read(read).all() }
-  }
+  /// For a read of few rows.
+  func allRows(of read: TableRead) async throws(SQLError) -> [Row] { try await self.read(read).all() }
 
   /// A transaction of its own, where a statement needs one, has the level that the session asks for.
   package var transactionOptions: TransactionOptions {
@@ -167,7 +165,7 @@ package struct Executor: Sendable {
   }
 
   func open(_ tree: QueryTree, _ demand: Demand) async throws(SQLError) -> any Operator {
-    if tree.readsInSteps { try await transaction?.takeSnapshot() }
+    if tree.beginsWithSnapshot { try await transaction?.takeSnapshot() }
     func compile() throws(SQLError) -> Opener {
       var compiler = PlanCompiler(for: tree.root, isAtLeader: false, isCounted: counters != nil)
       return try compiler.compile(tree.root)

@@ -221,17 +221,15 @@ struct NearestRows {
 
   /// - Parameter share: of all entries.
   private func open(_ entries: TableRead, share: Double) async throws(SQLError) -> any Operator {
-    var (read, reader) = (entries, executor)
-    read.usesColumnCache = executor.usesColumnCache
-    if rankings.count == 1, share * search.rowCount * Double(valueBytes) <= Self.shortSearchBytesMax,
-      let rows = executor.readAtOnce(read)
-    {
-      await executor.budget?.charge(RowBudget.rowsMax / 3)
-      return ListedRows(rows)
-    }
-    // The tablets' threads read the entries, so the query can stay on the session's loop.
+    let isShort = rankings.count == 1 && share * search.rowCount * Double(valueBytes) <= Self.shortSearchBytesMax
+    var read = entries
+    read.isLong = !isShort && executor.catalog.clusterVersion >= ClusterVersion.physicalPlans
+    // The tablets' threads read the entries of a long search, so the query can stay on the session's loop.
+    var reader = executor
     reader.budget = nil
-    return AwaitedRows(try await reader.read(read))
+    let rows = try await reader.rows(of: read)
+    if rows is ListedRows { await executor.budget?.charge(RowBudget.rowsMax / 3) }
+    return rows
   }
 
   /// Runs the query over the rows of the candidates that may change the result.

@@ -55,13 +55,11 @@ final class AppliedSubquery {
     }
     let result: SubqueryResult
     if let (calls, hasArguments) = function {
+      let (value, isQuick) = try await calls.value(for: hasArguments ? values : [])
+      quickCallCount = isQuick ? quickCallCount + 1 : 0
       // Such a call costs less than keeping its value.
-      if let value = calls.valueAtOnce(for: hasArguments ? values : []) {
-        quickCallCount += 1
-        return value
-      }
-      quickCallCount = 0
-      result = .value(try await calls.value(for: hasArguments ? values : []))
+      if isQuick { return value }
+      result = .value(value)
     } else {
       result = try await executor.run(plan, with: values)
     }

@@ -2,7 +2,7 @@
 package enum Route: Hashable, Sendable {
   /// One request has a tablet's leader run the whole query.
   case leaderQuery
-  /// One request has a tablet's leader find, lock and change the rows.
+  /// The session's operators have a tablet's leader find, lock and change the rows in one request. If it declines, they go on in steps.
   case leaderWrite
   /// The node that leads the rows runs the statement's operators and triggers.
   case home

@@ -133,8 +133,6 @@ package final class DatabasePlane: DataPlane {
     try await outer.read(read, deadline: deadline)
   }
 
-  package func readAtOnce(_ read: TableRead) -> [Row]? { outer.readAtOnce(read) }
-
   package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
     outer.run(read, deadline: deadline)
   }
@@ -330,8 +328,6 @@ private final class DatabaseTransaction: Transaction {
     try await cluster.read(read, locking: locking, deadline: deadline)
   }
 
-  func readAtOnce(_ read: TableRead) -> [Row]? { cluster.readAtOnce(read) }
-
   func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome { try await cluster.run(statement) }
 
   func run(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?) async
@@ -342,7 +338,9 @@ private final class DatabaseTransaction: Transaction {
 
   func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { cluster.run(read, deadline: deadline) }
 
-  func run(_ write: LeaderWrite, deadline: Deadline?) -> LeaderWrite.Outcome { cluster.run(write, deadline: deadline) }
+  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    try await cluster.run(write, deadline: deadline)
+  }
 
   func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     try await cluster.load(mutation, deadline: deadline)

@@ -80,7 +80,7 @@ struct KeyValueLayerTests {
       let found = try local.lock(keys, in: table, locking)
       return keys.compactMap { found[$0] }
     }
-    return try await transaction.base.run(write, deadline: nil).awaitResult().map { pairs($0.returned) }
+    return try await transaction.base.run(write, deadline: nil).map { pairs($0.returned) }
   }
 
   @Test("gives the same through the gateway and in a program at the leader", arguments: [false, true])

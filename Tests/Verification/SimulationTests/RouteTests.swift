@@ -12,6 +12,7 @@ struct RouteTests {
     CREATE TABLE plain (id bigserial PRIMARY KEY, n bigint);
     CREATE TABLE tickets (id bigserial PRIMARY KEY, owner bigint, replies bigint);
     CREATE INDEX ON tickets (owner);
+    CREATE TABLE tokens (id bigint PRIMARY KEY, name text UNIQUE, uses bigint);
     CREATE TABLE replies (id bigserial PRIMARY KEY, ticket bigint REFERENCES tickets);
     CREATE FUNCTION count_reply() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
       UPDATE tickets SET replies = replies + 1 WHERE id = NEW.ticket;
@@ -19,6 +20,7 @@ struct RouteTests {
     END $$;
     CREATE TRIGGER counted AFTER INSERT ON replies FOR EACH ROW EXECUTE FUNCTION count_reply();
     INSERT INTO plain (n) VALUES (0);
+    INSERT INTO tokens VALUES (1, 'a', 0);
     INSERT INTO tickets (owner, replies) VALUES (1, 0), (2, 0)
     """
 
@@ -27,10 +29,12 @@ struct RouteTests {
     ("read by an index", "SELECT replies FROM tickets WHERE owner = 1"),
     ("join", "SELECT t.replies, p.n FROM tickets t JOIN plain p ON p.id = t.owner WHERE t.id = 1"),
     ("lock by key", "SELECT n FROM plain WHERE id = 1 FOR UPDATE"),
+    ("lock by a unique index", "SELECT id FROM tokens WHERE name = 'a' LIMIT 1 FOR UPDATE"),
     ("insert", "INSERT INTO plain (n) VALUES (1)"),
     ("insert with an index", "INSERT INTO tickets (owner, replies) VALUES (3, 0)"),
     ("insert with a foreign key and a trigger", "INSERT INTO replies (ticket) VALUES (1)"),
     ("update by key", "UPDATE plain SET n = n + 1 WHERE id = 1"),
+    ("update by a unique index", "UPDATE tokens SET uses = uses + 1 WHERE name = 'a'"),
     ("update of an indexed column", "UPDATE tickets SET owner = owner + 2 WHERE id = 2"),
     ("upsert", "INSERT INTO plain VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = plain.n + 1"),
   ]
@@ -115,10 +119,30 @@ struct RouteTests {
     #expect(try route(of: "SELECT n FROM plain WHERE id = 1", in: follower) == "leader")
     #expect(try route(of: "UPDATE plain SET n = n + 1 WHERE id = 1", in: follower) == "leader")
     #expect(try route(of: "SELECT n FROM plain WHERE id = 1 FOR UPDATE", in: follower) == "leader")
+    #expect(try route(of: "SELECT id FROM tokens WHERE name = 'a' LIMIT 1 FOR UPDATE", in: follower) == "leader")
+    let job = "SELECT n FROM plain ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"
+    #expect(try route(of: job, in: follower) == "gateway (the plan has several steps)")
     #expect(try route(of: insert, in: follower) == "home")
     #expect(try route(of: insert, in: OpenSession(on: leader, of: cluster)) == "gateway (this node leads the rows)")
     try follower.run("SELECT setseed(0.5)")
     #expect(try route(of: insert, in: follower) == "gateway (the session has called setseed)")
+  }
+
+  @Test("go on in steps where a leader declines, and do each thing once")
+  func declined() throws {
+    let session = try OpenSession(on: try cluster.leaderOfTable("plain") % 3 + 1, of: cluster)
+    let count = LeaderWrite.rowsMax + 1
+    let values = Array(repeating: "(5)", count: count).joined(separator: ", ")
+    try session.run("BEGIN")
+    try session.run("INSERT INTO plain (n) VALUES \(values)")
+    #expect(try session.run("SELECT max(id) - min(id) + 1 FROM plain WHERE n = 5") == "\(count)")
+    let keys = try session.run("SELECT array_agg(id) FROM plain WHERE n = 5")
+    let update = "UPDATE plain SET n = n + 1 WHERE id = ANY ('\(keys)')"
+    let plan = try session.run("EXPLAIN (VERBOSE, ANALYZE, FORMAT JSON) \(update)")
+    #expect(plan.contains("gateway (a leader or a home has declined)"))
+    try session.run(update)
+    try session.run("COMMIT")
+    #expect(try session.run("SELECT count(*) FROM plain WHERE n = 7") == "\(count)")
   }
 
   private func route(of sql: String, in level: String?, _ session: OpenSession) throws -> String {

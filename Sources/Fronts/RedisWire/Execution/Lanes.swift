@@ -177,7 +177,7 @@ final class Lanes: @unchecked Sendable {
     let transaction = services.plane.begin(caller.options)
     var turn: MessageOrder.Turn?
     do {
-      let result = try await transaction.run(try write(batch, table, waits: true), deadline: nil).awaitResult()
+      let result = try await transaction.run(try write(batch, table, waits: true), deadline: nil)
       let outcome = try outcomes(in: result?.returned, of: batch, table)[0]
       turn = outcome.turn
       if outcome.replies.allSatisfy(\.isBlocked), outcome.messages.isEmpty {

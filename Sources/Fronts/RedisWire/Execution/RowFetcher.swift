@@ -107,7 +107,7 @@ final class RowFetcher {
       let own = Array(rest.prefix(Lanes.keysMax).prefix(while: range.contains))
       rest = rest.dropFirst(own.count)
       layer.base.beginStatement()
-      if try await layer.base.run(LeaderWrite(holding: own, in: table), deadline: nil).awaitResult() != nil {
+      if try await layer.base.run(LeaderWrite(holding: own, in: table), deadline: nil) != nil {
         held += own
         continue
       }

@@ -8,9 +8,9 @@ import Values
 
 /// A statement whose keys all lie in one tablet is one request to its leader.
 extension GatewayTransaction {
-  package func run(_ write: LeaderWrite, deadline: Deadline?) -> LeaderWrite.Outcome {
-    if let result = call(write) { return .done(result) }
-    return .waits { () throws(SQLError) in try await self.request(write, deadline: deadline) }
+  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    if let result = call(write) { return result }
+    return try await request(write, deadline: deadline)
   }
 
   private func request(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {

@@ -90,6 +90,7 @@ package final class GatewayTransaction: Transaction {
     _ read: TableRead, locking: RowLocking?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
     if let locking, let locked = LeaderCall.lock(read, locking, in: self) { return ListedBatches(locked.returned) }
+    if locking == nil, let rows = LocalRead.rows(of: read, in: self) { return ListedBatches(rows) }
     return try await self.read(read, locking: locking, at: nil, deadline: deadline)
   }
 
@@ -310,6 +311,7 @@ extension KeySelection {
 final class ListedBatches: RowBatches {
   private let rows: Mutex<[Row]>
   init(_ rows: [Row]) { self.rows = Mutex(rows) }
+  var readyRows: [Row]? { rows.withLock { $0 } }
   func next() async throws(SQLError) -> [Row]? {
     rows.withLock { rows in
       if rows.isEmpty { return nil }

@@ -10,11 +10,13 @@ package final class RowLockFlag: Sendable {
 
   package var isSet: Bool { flag.load(ordering: .relaxed) }
 
+  func set() { flag.store(true, ordering: .relaxed) }
+
   /// The same rows. The first one sets the flag.
   func watching(_ lockedRows: any Operator) -> any Operator {
     AwaitedRows(rows: { () throws(SQLError) in
       let rows = try await lockedRows.nextRows()
-      if rows != nil { self.flag.store(true, ordering: .relaxed) }
+      if rows != nil { self.set() }
       return rows
     })
   }

@@ -36,6 +36,8 @@ struct Demand {
   /// By the ids of columns: it drops the rows that have none of these values, so the operator may leave them out.
   var sieves: [Int: KeyValues] = [:]
 
+  var mayStopEarly: Bool { bound != nil || expected != nil }
+
   static var all: Demand { Demand() }
 
   static func first(_ count: Int?) -> Demand { Demand(bound: count, expected: count) }
@@ -89,6 +91,30 @@ extension Operator {
   package func started() async throws(SQLError) -> any Operator {
     guard let first = try await nextRows() else { return ListedRows([]) }
     return AppendOperator([ListedRows(first), self])
+  }
+
+  /// The same for a query of few rows, which may compute them all before its reader asks.
+  /// - Returns: `ListedRows`, unless it has to wait again.
+  package func completed() async throws(SQLError) -> any Operator {
+    guard var rows = try await nextRows() else { return ListedRows([]) }
+    while true {
+      let work: () async throws(SQLError) -> Void
+      switch try next() {
+      case .rows(let more):
+        rows += more
+        continue
+      case .end: return ListedRows(rows)
+      case .columns: throw SQLError(.internalError, "a query yields columns to a reader of rows")
+      case .pause: work = Pace.breathe
+      case .wait(let own): work = own
+      case .lookup(let lookup): work = lookup.serve
+      }
+      let rest = LateOperator { () throws(SQLError) in
+        try await work()
+        return self
+      }
+      return AppendOperator([ListedRows(rows), rest])
+    }
   }
 
   /// The next rows at a leader; nil at the end.

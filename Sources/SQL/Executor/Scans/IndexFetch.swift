@@ -1,4 +1,5 @@
 import Expressions
+import KeyValueLayer
 import Keys
 import Operations
 import Plan
@@ -100,13 +101,7 @@ final class IndexFetch {
       table: table.id, schemaVersion: table.version, selection: .points(keys.sorted(by: KeyRange.isLess)),
       pipeline: pipeline, isOrdered: false)
     (read.meter, read.ownWritesThrough) = (meter, ownWritesThrough)
-    var rows: [Row] = []
-    if locking == nil, let found = transaction.readAtOnce(read) {
-      rows = found
-    } else {
-      let batches = try await transaction.read(read, locking: locking, deadline: deadline)
-      while let batch = try await batches.next() { rows += batch }
-    }
+    let rows = try await transaction.read(read, locking: locking, deadline: deadline).all()
     guard let visibleCount else { return rows }
     var byKey: [[UInt8]: Row] = [:]
     byKey.reserveCapacity(rows.count)
@@ -179,11 +174,12 @@ extension Executor {
       }
       var read = entryRead(path, selection, limit: limit, direction: direction)
       read.expectedRows = expected
-      if expected == nil, let found = transaction.readAtOnce(read) {
+      let batches = try await transaction.read(read, locking: nil, deadline: deadline)
+      if let found = batches.readyRows {
         keys = try path.table.documentKeys(found)
       } else {
         await budget?.admit(read, in: catalog)
-        entries = try await transaction.read(read, locking: nil, deadline: deadline)
+        entries = batches
       }
     } else {
       var reader = self

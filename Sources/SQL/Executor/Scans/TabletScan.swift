@@ -147,11 +147,11 @@ final class TabletScan {
     guard var read = planned else { return nothing }
     read.expectedRows = expected
     read.isLong = listed == nil && locking == nil && isLong
-    if locking != nil || expected != nil { return .rows(AwaitedRows(try await executor.read(read, locking: locking))) }
     // Few rows come sooner as rows.
-    guard demand.takesColumns, case .ranges = read.selection, case .rows(_, nil) = pipeline.output, !relation.isIndex,
+    guard locking == nil, expected == nil, demand.takesColumns, case .ranges = read.selection,
+      case .rows(_, nil) = pipeline.output, !relation.isIndex,
       scan.rowsPassing > Double(RowBudget.rowsMax)
-    else { return .rows(try await executor.rows(of: read)) }
+    else { return .rows(try await executor.rows(of: read, locking: locking)) }
     await executor.budget?.leaveLoop()
     read.wantsColumns = true
     return .blocks(try await executor.read(read))

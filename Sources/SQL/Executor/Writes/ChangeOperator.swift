@@ -54,7 +54,6 @@ final class ChangeOperator: WriteOperator {
   private var executor: Executor
   private let statement: WritingStatement
   private let output: WriteOutput
-  private let isDeclined: Bool
   private let columnCount: Int
   /// A column that is NULL only where MERGE has found no row of the table.
   private let keyColumn: Int?
@@ -65,9 +64,8 @@ final class ChangeOperator: WriteOperator {
   /// The keys that a join has yielded, of a view that is changed as a table is. Nil for any other relation.
   private var viewKeys: Set<[UInt8]>?
 
-  init(_ compiled: CompiledChange, isDeclined: Bool, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
+  init(_ compiled: CompiledChange, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
     self.compiled = compiled
-    self.isDeclined = isDeclined
     self.executor = executor
     self.output = output
     statement = try executor.writingStatement
@@ -237,7 +235,7 @@ final class ChangeOperator: WriteOperator {
     }
     if !statement.hasParts, let direct, let first = operations.first,
       let change = TabletChange(direct, first, executor),
-      try await change.execute(isDeclined: isDeclined, output)
+      try await change.execute(output)
     {
       return nil
     }

@@ -77,6 +77,7 @@ final class CompiledInsert: Sendable {
   let callsRoutines: Bool
   /// Whether a leader may take the statement once its rows are made.
   let fitsLeader: Bool
+  let hasStableChecks: Bool
 
   init(_ plan: InsertPlan) {
     self.plan = plan
@@ -94,6 +95,7 @@ final class CompiledInsert: Sendable {
       case .query(_, let sources): sources.contains(where: \.callsRoutine)
       }
     fitsLeader = plan.fitsLeader && plan.table.isStored
+    hasStableChecks = plan.table.hasStableChecks
   }
 }
 

@@ -13,7 +13,6 @@ final class InsertOperator: WriteOperator {
   private let executor: Executor
   private let statement: WritingStatement
   private let output: WriteOutput
-  private let isDeclined: Bool
   private var inserter: RowInserter?
   private var maker: RowMaker?
   /// Rows that are made and not admitted yet.
@@ -31,15 +30,11 @@ final class InsertOperator: WriteOperator {
 
   private static let windowBytesMax = 4 << 20
 
-  init(_ compiled: CompiledInsert, declined: DeclinedWrite?, _ executor: Executor, _ output: WriteOutput)
-    throws(SQLError)
-  {
+  init(_ compiled: CompiledInsert, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
     self.compiled = compiled
     self.executor = executor
     self.output = output
     statement = try executor.writingStatement
-    isDeclined = declined != nil
-    proposed = (declined?.rows ?? [])[...]
   }
 
   deinit { activity?.begin(nil) }
@@ -95,7 +90,7 @@ final class InsertOperator: WriteOperator {
     let inserter = try await RowInserter(compiled, executor, output)
     self.inserter = inserter
     switch compiled.plan.source {
-    case .values(let rows): if !isDeclined { values = rows[...] }
+    case .values(let rows): values = rows[...]
     case .query(let source, _): query = try await executor.open(source)
     }
     return inserter
@@ -157,10 +152,15 @@ final class InsertOperator: WriteOperator {
 
   /// The rule that sends a whole statement to the leader of its tablet.
   private func insertAtLeader(_ rows: [Row], _ inserter: RowInserter) async throws(SQLError) -> Bool {
-    guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet else { return false }
+    guard !rows.isEmpty, !statement.hasParts, inserter.isQuiet else { return false }
     let table = compiled.table
-    let write = WritePlan.insert(rows, compiled.plan, executor.evaluation, hasStableChecks: table.hasStableChecks)
-    guard let result = try await executor.result(atLeader: write, on: table) else { return false }
+    var mutation = TableMutation(
+      table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail),
+      returning: compiled.plan.returning?.expressions.map { $0.foldConstants(executor.evaluation) })
+    if compiled.hasStableChecks { mutation.session = executor.evaluation.session }
+    guard let result = try await executor.result(atLeader: LeaderWrite(.change(mutation)), on: table) else {
+      return false
+    }
     try await output.append(result)
     return true
   }

@@ -18,6 +18,8 @@ package struct RowMaker: Sendable {
     let hasOrderedCalls: Bool
     /// Whether two columns take numbers of one sequence. Each row then takes all of its numbers before the next.
     fileprivate let sharesSequence: Bool
+    /// Set for a table without a primary key.
+    fileprivate let hasRowIDs: Bool
 
     init(_ table: TableDescriptor, subqueries: [SubqueryPlan]) {
       self.table = table
@@ -25,18 +27,20 @@ package struct RowMaker: Sendable {
       hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)
       let sequences = table.columns.flatMap { $0.insertedDefault == nil ? [] : ColumnSource(defaultOf: $0).sequences }
       sharesSequence = sequences.count > 1 && Set(sequences).count < sequences.count
+      hasRowIDs = table.columns.contains { if case .rowID? = $0.defaultValue { true } else { false } }
     }
   }
 
   private let compiled: Compiled
   private let executor: Executor
-  private let rowIDs = RowIDs()
+  private let rowIDs: RowIDs?
 
   package init(table: TableDescriptor, executor: Executor) { self.init(Compiled(table, subqueries: []), executor) }
 
   init(_ compiled: Compiled, _ executor: Executor) {
     self.compiled = compiled
     self.executor = executor
+    rowIDs = compiled.hasRowIDs ? RowIDs() : nil
   }
 
   package var table: TableDescriptor { compiled.table }
@@ -54,7 +58,7 @@ package struct RowMaker: Sendable {
     rows.reserveCapacity(sources.count)
     var mayWait: SmallSet<Int> = []
     for own in sources {
-      let row = try Self.values(own, over: [], rowIDs, executor.evaluation) { column, source in
+      let row = try values(own, over: []) { column, source in
         guard waits(source) else { return false }
         mayWait.insert(column)
         return true
@@ -102,7 +106,7 @@ package struct RowMaker: Sendable {
     let waiting = sources.indices.filter { waits(sources[$0]) }
     var plain = sources
     for column in waiting { plain[column] = .value(.constant(.null, table.columns[column].type)) }
-    for input in inputs { rows.append(try Self.values(plain, over: input, rowIDs, executor.evaluation)) }
+    for input in inputs { rows.append(try values(plain, over: input)) }
     for column in waiting {
       for (index, value) in try await values(of: sources[column], in: column, over: inputs).enumerated() {
         rows[index][column] = value
@@ -111,38 +115,11 @@ package struct RowMaker: Sendable {
     return rows
   }
 
-  /// Rows of VALUES, without waiting.
-  /// - Returns: nil, with no value of a sequence taken, where `draw` has none, or several columns need some.
-  static func rows(
-    _ sources: [[ColumnSource]], of table: TableDescriptor, _ evaluation: EvaluationContext,
-    drawing draw: (TableID, Int) -> [Int64]?
-  ) throws(SQLError) -> [Row]? {
-    var rows: [Row] = []
-    rows.reserveCapacity(sources.count)
-    var drawn: (column: Int, sequence: TableID, rows: [Int])?
-    let rowIDs = RowIDs()
-    for (index, row) in sources.enumerated() {
-      rows.append(try values(row, over: [], rowIDs, evaluation))
-      for column in row.indices {
-        guard case .sequence(let sequence) = row[column] else { continue }
-        if drawn == nil { drawn = (column, sequence, []) }
-        guard drawn?.column == column else { return nil }
-        drawn?.rows.append(index)
-      }
-    }
-    guard let drawn else { return rows }
-    guard let numbers = draw(drawn.sequence, drawn.rows.count) else { return nil }
-    for (index, number) in zip(drawn.rows, numbers) {
-      rows[index][drawn.column] = try value(number, as: table.columns[drawn.column].type, evaluation)
-    }
-    return rows
-  }
-
   /// - Parameter comesLater: says of a column and its source whether that stays NULL for now.
-  private static func values(
-    _ sources: [ColumnSource], over input: Row, _ rowIDs: RowIDs, _ evaluation: EvaluationContext,
-    comesLater: (Int, ColumnSource) -> Bool = { _, _ in false }
+  private func values(
+    _ sources: [ColumnSource], over input: Row, comesLater: (Int, ColumnSource) -> Bool = { _, _ in false }
   ) throws(SQLError) -> Row {
+    let evaluation = executor.evaluation
     var row: Row = []
     row.reserveCapacity(sources.count)
     for source in sources {
@@ -152,7 +129,9 @@ package struct RowMaker: Sendable {
       case .value(.column(let index, _)) where index < input.count: row.append(input[index])
       case .value(let expression): row.append(try expression.evaluate(row: input, evaluation))
       case .sequence, .numbered, .generated: row.append(.null)
-      case .rowID: row.append(.uuid(rowIDs.next(at: evaluation.clock(), random: evaluation.random)))
+      case .rowID:
+        guard let rowIDs else { throw SQLError(.internalError, "a row id for a table that has none") }
+        row.append(.uuid(rowIDs.next(at: evaluation.clock(), random: evaluation.random)))
       }
     }
     return row

@@ -357,7 +357,7 @@ final class RowWriter {
         if keepsRows { try keep(change, of: operation) }
         // PostgreSQL asks the conditions of a moved row's update behind `RETURNING`, and fires none of these triggers.
         var asked: [TriggerEvent] = []
-        let queue = held?.laterEvents.flatMap { operation.deletesReferenced(change) ? nil : $0 } ?? statement.queue
+        let laterEvents = held?.laterEvents.flatMap { operation.deletesReferenced(change) ? nil : $0 }
         for place in operation.reactionOrder(for: change) {
           let reaction = operation.reactions[place]
           guard reaction.concerns(change) else { continue }
@@ -371,7 +371,7 @@ final class RowWriter {
             let holds = if let known { known } else { try await statement.session.holds(event) }
             guard holds else { continue }
           }
-          queue.append(AfterEvent(reaction, change, among: events))
+          (laterEvents ?? statement.queue).append(AfterEvent(reaction, change, among: events))
         }
         // A row that has left its partition and reached no other does not count.
         if let row = operation.kind == .delete ? change.old : change.new {
@@ -392,7 +392,7 @@ final class RowWriter {
     }
     if !returned.isEmpty { try await output?.append(returned) }
     if let later = held?.laterEvents { try await later.makeRoom() }
-    if statement.queue.isFull { try await statement.queue.makeRoom() }
+    if statement.hasEvents, statement.queue.isFull { try await statement.queue.makeRoom() }
   }
 
   /// Adds a row to the transition tables. As in PostgreSQL, those of MERGE show a move between partitions as a delete and an insert.

@@ -55,7 +55,7 @@ final class WrittenRows {
 
   init(_ part: CompiledWrites.Part, named name: String, _ executor: Executor) throws(SQLError) {
     output = WriteOutput("WITH \(name)", executor.limits)
-    write = try executor.writeOperator(part, declined: nil, output: output)
+    write = try executor.writeOperator(part, output: output)
   }
 
   var reader: any Operator {

@@ -30,7 +30,8 @@ package final class WritingStatement: @unchecked Sendable {
   // `@unchecked`: it belongs to one statement, whose parts run one at a time.
 
   let session: any WritingSession
-  let queue: AfterQueue
+  /// Nil until an event needs it: most statements have none.
+  private var events: AfterQueue?
   let deferred: DeferredEvents
   /// False for a step of a definition.
   let firesTriggers: Bool
@@ -54,9 +55,17 @@ package final class WritingStatement: @unchecked Sendable {
     for executor: Executor
   ) {
     (self.session, self.deferred, self.firesTriggers, limits) = (session, deferred, firesTriggers, executor.limits)
-    (self.moves, queue) = (moves, AfterQueue(executor.limits))
+    self.moves = moves
     isRowByRow = !executor.settings.optimizes
   }
+
+  var queue: AfterQueue {
+    let queue = events ?? AfterQueue(limits)
+    events = queue
+    return queue
+  }
+
+  var hasEvents: Bool { events?.isEmpty == false }
 
   /// Comes between two windows of rows or events.
   /// - Returns: whether the caller has to let other tasks run.
@@ -84,7 +93,7 @@ package final class WritingStatement: @unchecked Sendable {
 
   /// Runs the statement in PostgreSQL's order: its body, which pulls rows from the changes of WITH; the rest of these, the last one
   /// first; and then the AFTER events.
-  fileprivate func execute(_ plan: StatementPlan, declined: DeclinedWrite?, _ executor: Executor)
+  fileprivate func execute(_ plan: StatementPlan, _ executor: Executor)
     async throws(SQLError) -> WriteOutcome
   {
     let compiled = CompiledWrites.of(plan)
@@ -104,7 +113,7 @@ package final class WritingStatement: @unchecked Sendable {
 
     let output = WriteOutput("RETURNING", limits)
     if let part = compiled.body {
-      let body = try executor.writeOperator(part, declined: declined, output: output)
+      let body = try executor.writeOperator(part, output: output)
       while try await body.advance() {}
     } else if case .select(let query) = plan.body {
       let cursor = try await executor.open(query)
@@ -113,8 +122,8 @@ package final class WritingStatement: @unchecked Sendable {
       throw SQLError(.internalError, "a statement that changes no rows")
     }
     for part in parts.reversed() { try await part.rows.complete() }
-    if !queue.isEmpty { try await executor.endStatement() }
-    precondition(queue.isEmpty, "a statement ends with AFTER events that have not run")
+    if hasEvents { try await executor.endStatement() }
+    precondition(!hasEvents, "a statement ends with AFTER events that have not run")
     return WriteOutcome(
       affectedCount: output.count, countInWith: parts.reduce(0) { $0 + $1.rows.changedCount },
       returned: output.pieces)
@@ -136,23 +145,17 @@ package struct WriteOutcome: Sendable {
 
 extension Executor {
   /// Runs a statement that changes rows.
-  /// - Parameters:
-  ///   - declined: set where the session has sent the statement to a leader in vain.
-  ///   - thread: nil for a cheap statement, which stays on the caller's loop.
-  package func execute(_ plan: StatementPlan, declined: DeclinedWrite? = nil, on thread: (any Loop)?)
-    async throws(SQLError)
-    -> WriteOutcome
-  {
-    guard let thread else { return try await writingStatement.execute(plan, declined: declined, self) }
+  /// - Parameter thread: nil for a cheap statement, which stays on the caller's loop.
+  package func execute(_ plan: StatementPlan, on thread: (any Loop)?) async throws(SQLError) -> WriteOutcome {
+    guard let thread else { return try await writingStatement.execute(plan, self) }
     return try await thread.compute { () throws(SQLError) in
-      try await writingStatement.execute(plan, declined: declined, self)
+      try await writingStatement.execute(plan, self)
     }
   }
 
   /// Runs the AFTER events that the statement has queued, or leaves them to the transaction.
   package func endStatement() async throws(SQLError) {
-    let statement = try writingStatement
-    if statement.queue.isEmpty { return }
+    guard try writingStatement.hasEvents else { return }
     try await EventRunner(transaction == nil ? try await inTransaction() : self).drain()
   }
 
@@ -192,12 +195,12 @@ extension Executor {
     loadPermission?.standsAlone = true
   }
 
-  func writeOperator(_ part: CompiledWrites.Part, declined: DeclinedWrite?, output: WriteOutput) throws(SQLError)
+  func writeOperator(_ part: CompiledWrites.Part, output: WriteOutput) throws(SQLError)
     -> any WriteOperator
   {
     switch part {
-    case .insert(let insert): try InsertOperator(insert, declined: declined, self, output)
-    case .change(let change): try ChangeOperator(change, isDeclined: declined != nil, self, output)
+    case .insert(let insert): try InsertOperator(insert, self, output)
+    case .change(let change): try ChangeOperator(change, self, output)
     }
   }
 }

@@ -10,6 +10,8 @@ package final class QueryTree: Sendable {
   package let parameterCount: Int
   /// Whether its rows come of several reads, which have to be of one snapshot.
   package var readsInSteps: Bool { readCount > 1 }
+  /// Whether it needs that snapshot before its first read. A leader may find and lock the rows of a `lockedScan` in one request.
+  package let beginsWithSnapshot: Bool
   private let readCount: Int
   private let compiled = Mutex<(any Sendable)?>(nil)
 
@@ -17,6 +19,7 @@ package final class QueryTree: Sendable {
     self.root = root
     self.parameterCount = parameterCount
     readCount = Self.readCount(of: root)
+    beginsWithSnapshot = readCount > 1 && Self.lockedScan(of: root) == nil
   }
 
   /// Keeps what the executor has made of the tree, for all its executions.
@@ -44,7 +47,9 @@ package final class QueryTree: Sendable {
   }
 
   /// The scan and the limit of a query that only locks rows of one table; nil for any other.
-  package var lockedScan: (scan: LockedScan, limit: RowLimit?, visibleCount: Int)? {
+  package var lockedScan: (scan: LockedScan, limit: RowLimit?)? { Self.lockedScan(of: root) }
+
+  private static func lockedScan(of root: PlanNode) -> (scan: LockedScan, limit: RowLimit?)? {
     var node = root
     if case .project(nil, let output) = node.operation {
       guard zip(output, node.inputs[0].columns).allSatisfy({ $0.isSame(as: $1.value) }),
@@ -52,8 +57,8 @@ package final class QueryTree: Sendable {
       else { return nil }
       node = node.inputs[0]
     }
-    guard case .limit(let limit) = node.operation else { return LockedScan(node).map { ($0, nil, root.columns.count) } }
-    return LockedScan(node.inputs[0]).map { ($0, limit, root.columns.count) }
+    guard case .limit(let limit) = node.operation else { return LockedScan(node).map { ($0, nil) } }
+    return LockedScan(node.inputs[0]).map { ($0, limit) }
   }
 }
 

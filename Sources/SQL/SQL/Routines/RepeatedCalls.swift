@@ -45,6 +45,7 @@ final class FunctionOfRows: RepeatedFunction, @unchecked Sendable {
   private let sink: any ResultSink
   private let calls = RepeatedCalls()
   private var site: CallSite?
+  /// A call that has stopped because it needs the session.
   private var begun: (frame: RoutineFrame, stop: Result<RoutineMachine.Stop, SQLError>)?
 
   init(_ call: RoutineCall, from caller: CallingStatement, in session: SQLSession, sink: any ResultSink) {
@@ -52,17 +53,14 @@ final class FunctionOfRows: RepeatedFunction, @unchecked Sendable {
     self.session = session
   }
 
-  func valueAtOnce(for arguments: Row) -> Datum? {
-    guard let site, calls.isReady(for: site) else { return nil }
-    if site.skips(arguments) { return .null }
-    let frame = RoutineFrame(site, arguments, sink: sink)
-    guard let stop = calls.begin(frame, for: session) else { return frame.result ?? .null }
-    begun = (frame, stop)
-    return nil
-  }
-
-  func value(for arguments: Row) async throws(SQLError) -> Datum {
-    try await value(for: arguments, in: session)
+  func value(for arguments: Row) async throws(SQLError) -> (value: Datum, isQuick: Bool) {
+    if let site, calls.isReady(for: site) {
+      if site.skips(arguments) { return (.null, true) }
+      let frame = RoutineFrame(site, arguments, sink: sink)
+      guard let stop = calls.begin(frame, for: session) else { return (frame.result ?? .null, true) }
+      begun = (frame, stop)
+    }
+    return (try await value(for: arguments, in: session), false)
   }
 
   private func value(for arguments: Row, in session: isolated SQLSession) async throws(SQLError) -> Datum {

@@ -237,8 +237,10 @@ extension SQLSession {
     executor.calls = calls(of: CallingStatement(of: executor, in: catalog), sink: sink)
   }
 
-  func calls(of caller: CallingStatement, sink: any ResultSink) -> CallsOfStatement {
-    CallsOfStatement(caller, in: self, routines.lockedVersions, codeRoles, sink: sink)
+  func calls(of caller: CallingStatement, reading scope: SessionOfStatement.Scope = .nothing, sink: any ResultSink)
+    -> SessionOfStatement
+  {
+    SessionOfStatement(caller, reading: scope, in: self, routines.lockedVersions, codeRoles, sink: sink)
   }
 
   /// The value of an expression that reads no row.

@@ -2,7 +2,6 @@ import Binder
 import Executor
 import Expressions
 import Keys
-import Mutants
 import Operations
 import Plan
 import Schema
@@ -24,11 +23,12 @@ extension SQLSession {
     return given
   }
 
-  private func prepareWrites(of executor: inout Executor, reading scope: SessionOfWrites.Scope, sink: any ResultSink) {
-    let caller = CallingStatement(of: executor, in: catalog)
-    executor.calls = calls(of: caller, sink: sink)
+  private func prepareWrites(of executor: inout Executor, reading scope: SessionOfStatement.Scope, sink: any ResultSink)
+  {
+    let session = calls(of: CallingStatement(of: executor, in: catalog), reading: scope, sink: sink)
+    executor.calls = session
     let statement = WritingStatement(
-      SessionOfWrites(self, for: caller, reading: scope, sink: sink), deferred: deferredEvents(sink: sink),
+      session, deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart,
       moves: portals.contains { $0.current != nil } ? portals.all.compactMap(\.portal.current?.moves) : [],
       for: executor)
@@ -84,16 +84,6 @@ extension SQLSession {
     defer { resume() }
     data.beginStatement()
     try await queryLoop.compute { () throws(SQLError) in try await executor.runDeferred(which) }
-  }
-
-  // MARK: At a leader
-
-  func step(of plan: WritePlan, _ evaluation: EvaluationContext) throws(SQLError) -> WritePlan.Step {
-    try plan.step(evaluation) { sequence, count in
-      let values = dataPlane.cachedValues(of: sequence, count: count, in: transaction?.data?.id)
-      if let last = values?.last, Rule.defaultsSetLastValue.holds { sequenceValues.took(last, of: sequence) }
-      return values
-    }
   }
 }
 

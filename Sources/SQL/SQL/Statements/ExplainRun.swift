@@ -73,11 +73,8 @@ struct ExplainRun {
         return try await count(by: counted, session)
       }
       let elapsed = Double(session.clock.monotonicNanoseconds() &- start) / 1e6
-      // The operators of a locking query make its one request.
-      let isLeaders = plan.statement.changesRows ? counters.hasWholeWrite.load(ordering: .relaxed) : attempt != nil
-      if !isLeaders, route() == (plan.statement.changesRows ? .leaderWrite : .leaderQuery) {
-        history.noteDeclined(route())
-      }
+      let isLeaders = shape.fitsLeaderWrite ? counters.hasWholeWrite.load(ordering: .relaxed) : attempt != nil
+      if !isLeaders, route() == .leaderWrite || route() == .leaderQuery { history.noteDeclined(route()) }
       root = try await describe(counted, attempt)
       root.fill(from: counters)
       root.actual = ExecutionCounters.Count(

@@ -20,7 +20,6 @@ final class PlannedStatement: Sendable {
   let lockStrength: RowLockStrength?
   /// For `EXPLAIN`, that of the statement which it explains.
   let shape: StatementShape
-  let writePlan: WritePlan?
   /// Whether it changes rows, and needs a transaction for that.
   let writesInSteps: Bool
   let homeKey: HomeKey?
@@ -44,22 +43,17 @@ final class PlannedStatement: Sendable {
     callsStableFunctionForRows = plan.callsStableFunctionForRows
     lockStrength = if case .select(let query) = plan.body { query.innermostLocking?.strength } else { nil }
     let explained: StatementPlan? = if case .explain(let inner) = plan.body { inner.statement } else { nil }
-    var write: WritePlan?
-    if context.optimizes, plan.slots.isEmpty {
-      write = WritePlan.of(
-        explained ?? plan, isCheap: explained?.isCheap(in: context.catalog) ?? isCheap, in: context.catalog)
-    }
-    writePlan = explained == nil ? write : nil
+    let isOneWrite = context.optimizes && plan.slots.isEmpty && (explained ?? plan).isOneWrite(in: context.catalog)
     writesInSteps = plan.changesRows && CompiledWrites.of(plan).takesSteps(in: context.catalog)
     // A home makes its own plan, which a snapshot of one region would not cover.
-    homeKey = context.optimizes && write == nil && near == nil && nearLookups.isEmpty ? HomeKey(explained ?? plan) : nil
+    homeKey = context.optimizes && !isOneWrite && near == nil && nearLookups.isEmpty ? HomeKey(explained ?? plan) : nil
     if case .select(let query) = plan.body, let tree = query.tree, let place {
       leaderQuery = LeaderQuery(tree, place, in: context.catalog)
     } else {
       leaderQuery = nil
     }
     shape = StatementShape(
-      fitsLeaderQuery: leaderQuery != nil, fitsLeaderWrite: write != nil, looksInRegion: near != nil)
+      fitsLeaderQuery: leaderQuery != nil, fitsLeaderWrite: isOneWrite, looksInRegion: near != nil)
   }
 
   /// The keys that an execution can read (`ReadScope`).
@@ -104,7 +98,9 @@ final class PlannedStatement: Sendable {
 
   /// Whether it is a query that reads or locks few rows and computes next to nothing here: a switch of threads would cost more.
   var isLookup: Bool {
-    guard isCheap, case .select(let query) = plan.body, let tree = query.tree else { return false }
+    guard case .select(let query) = plan.body, let tree = query.tree else { return false }
+    if shape.fitsLeaderWrite { return true }
+    guard isCheap else { return false }
     let locked = tree.lockedScan
     guard let scan = locked?.scan.scan ?? tree.root.scan, locked?.scan.sort.isEmpty ?? true, case .rows = scan.output
     else { return false }

@@ -31,8 +31,6 @@ final class StatementRun {
   private var hasSnapshot = false
   private var attempt: Attempt?
   private var history = RouteHistory()
-  /// Has the rows of an insert that a leader has not taken, with the numbers that they have drawn.
-  private var declined: DeclinedWrite?
   private var restarts = 0
   private var outcome: StatementResult?
 
@@ -297,7 +295,6 @@ final class StatementRun {
     let place = home?.place(in: session) ?? .nowhere
     if place == .here { RoundTripMeter.current?.noteHome() }
     switch route(in: session.situation, home: place) {
-    case .leaderWrite: return try writeAtLeader(session)
     case .home:
       return Wait { [self] () throws(SQLError) in
         guard let report = try await home?.run(in: session, sink: sink) else {
@@ -306,7 +303,7 @@ final class StatementRun {
         }
         return end(changing: report.affectedCount, inWith: report.countInWith, ListedRows(report.rows), session)
       }
-    case .gateway, .leaderQuery:
+    case .gateway, .leaderQuery, .leaderWrite:
       // A load gives its table a new version, which the other parts of a statement would not know, nor one that calls this one.
       if execution.plan.changes.isEmpty,
         session.routines.frames.allSatisfy({ $0.function.name.isEmpty || $0.function.traits.isProcedure })
@@ -320,7 +317,7 @@ final class StatementRun {
           execution.executor.join(try await execution.executor.ownTransaction())
         }
         let thread = execution.planned?.isCheap == true ? nil : session.queryLoop
-        let done = try await execution.executor.execute(execution.plan, declined: declined, on: thread)
+        let done = try await execution.executor.execute(execution.plan, on: thread)
         return end(changing: done.affectedCount, inWith: done.countInWith, done.reader, session)
       }
     }
@@ -364,8 +361,7 @@ final class StatementRun {
       return route(in: session.situation) == .leaderQuery ? try queryLeader(session) : queryHere(session)
     }
     try session.requireWritable("SELECT \(strength.clause)")
-    let asksLeader = execution.statement.reader != .cursor && route(in: session.situation) == .leaderWrite
-    return asksLeader ? try writeAtLeader(session) : lockHere(session)
+    return lockHere(session)
   }
 
   private var query: SelectPlan? { if case .select(let plan) = execution.plan.body { plan } else { nil } }
@@ -394,41 +390,6 @@ final class StatementRun {
 
   // MARK: At a leader
 
-  private func writeAtLeader(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    guard let plan = execution.planned?.writePlan, plan.fits(attempt?.data) else {
-      return try take(nil, session)
-    }
-    switch try session.step(of: plan, execution.evaluation) {
-    case .waits: return try take(nil, session)
-    case .fails(let rows):
-      declined = DeclinedWrite(rows: rows)
-      return try take(nil, session)
-    case .nothing: return try take(MutationResult.none, session)
-    case .send(let write):
-      let outcome = execution.leaderExecutor.runAtLeader(write, on: plan.table)
-      guard case .waits(let answer) = outcome else { return try take(outcome.result, of: write, plan, session) }
-      return Wait { () throws(SQLError) in try self.take(try await answer(), of: write, plan, session) }
-    }
-  }
-
-  private func take(_ result: MutationResult?, of write: LeaderWrite, _ plan: WritePlan, _ session: isolated SQLSession)
-    throws(SQLError) -> Wait?
-  {
-    if result == nil { declined = DeclinedWrite(write) } else if let scan = plan.scan { session.count(scan) }
-    return try take(result, session)
-  }
-
-  /// - Parameter result: nil where the leader declines.
-  private func take(_ result: MutationResult?, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
-    guard let result else {
-      history.noteDeclined(.leaderWrite)
-      return execution.plan.changesRows ? try write(session) : lockHere(session)
-    }
-    if execution.plan.changesRows { return end(changing: result.affectedCount, ListedRows(result.returned), session) }
-    session.transaction?.noteWrite(of: result.returned.count)
-    return end(selecting: ListedRows(result.returned), session)
-  }
-
   private func queryLeader(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     let execution = execution
     guard let query = execution.planned?.leaderQuery, let outcome = query.run(for: execution.leaderExecutor) else {
@@ -451,7 +412,10 @@ final class StatementRun {
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
   private func open(_ plan: SelectPlan, _ session: isolated SQLSession) async throws(SQLError) -> any Operator {
-    if execution.planned?.isLookup == true { return try await execution.executor.open(plan) }
+    if execution.planned?.isLookup == true {
+      let rows = try await execution.executor.open(plan)
+      return execution.statement.reader == .client ? try await rows.completed() : rows
+    }
     let mayStopEarly = execution.statement.reader != .client && plan.tree?.root.onlyReads == true
     guard let planned = execution.planned, planned.beginsShort(execution.evaluation) else {
       return QueryDriver(plan, execution.executor, on: session.queryLoop, mayStopEarly: mayStopEarly).rows
@@ -529,7 +493,6 @@ final class StatementRun {
     restarts += 1
     hasSnapshot = false
     history = RouteHistory()
-    declined = nil
     outcome = nil
     session.registry.countRestart()
     // Twice as long each time, less up to half of it by chance, so that two losers do not meet again.

@@ -93,18 +93,6 @@ final class MemoryDataPlane: DataPlane {
     return read.isBackward ? batches.reversed() : batches
   }
 
-  /// Where a test has it so.
-  func readAtOnce(_ read: TableRead) -> [Row]? {
-    var readLater = 0
-    guard state.withLock({ $0.readsAtOnce }), let batches = try? batches(of: read, readLater: &readLater),
-      batches.count < 2
-    else {
-      return nil
-    }
-    note("read at once")
-    return batches.first ?? []
-  }
-
   final class ListedBatches: RowBatches {
     private let batches: Mutex<[[Row]]>
     private let count: Int

@@ -217,14 +217,6 @@ final class MemoryTransaction: Transaction {
     return MemoryDataPlane.ListedBatches([rows])
   }
 
-  /// Where a test has it so.
-  func readAtOnce(_ read: TableRead) -> [Row]? {
-    guard plane.state.withLock({ $0.readsAtOnce }) else { return nil }
-    let view = view(at: read.ownWritesThrough)
-    view.state.withLock { $0.readsAtOnce = true }
-    return view.readAtOnce(read)
-  }
-
   func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
 
   func mutateAlone(

@@ -16,7 +16,12 @@ final class TabletChange: @unchecked Sendable {
 
   /// What follows from the plan.
   final class Compiled: Sendable {
-    fileprivate let plan: WritePlan
+    fileprivate let search: RowSearch
+    fileprivate let filter: Expression?
+    /// Nil for a delete.
+    fileprivate let assignments: [Assignment]?
+    fileprivate let returning: [Expression]?
+    fileprivate let hasStableChecks: Bool
     /// Whether entries of an index go or come with its rows.
     fileprivate let changesEntries: Bool
     /// Whether a unique or exclusion constraint can refuse the new values.
@@ -28,7 +33,11 @@ final class TabletChange: @unchecked Sendable {
     init?(_ direct: ChangePlan.Direct, of change: ChangePlan) {
       let expressions = (direct.assignments ?? []).map(\.value) + (direct.filter.map { [$0] } ?? [])
       if expressions.contains(where: { $0.hasPlaceholder() }) { return nil }
-      plan = WritePlan(direct, of: change.table, returning: change.returning?.expressions)
+      search = RowSearch(direct.rows, of: change.table)
+      filter = direct.filter
+      assignments = direct.assignments
+      returning = change.returning?.expressions
+      hasStableChecks = change.table.hasStableChecks
       let assigned = direct.assignments?.map(\.column)
       changesEntries = change.table.indexes.contains { index in
         assigned?.contains(where: index.columnsUsed(of: change.table).contains) ?? true
@@ -52,7 +61,8 @@ final class TabletChange: @unchecked Sendable {
   /// - Returns: nil where the operator has to run.
   init?(_ compiled: Compiled, _ operation: RowOperation, _ executor: Executor) {
     // The tablets would see what a trigger or a function of the statement has written.
-    if let mark = executor.beginning, executor.transaction?.hasWritten(to: compiled.plan.table.id, since: mark) == true
+    if let mark = executor.beginning,
+      executor.transaction?.hasWritten(to: compiled.search.table.id, since: mark) == true
     {
       return nil
     }
@@ -64,40 +74,59 @@ final class TabletChange: @unchecked Sendable {
       && !compiled.returnsSubqueries
   }
 
-  private var plan: WritePlan { compiled.plan }
-  private var table: TableDescriptor { compiled.plan.table }
+  private var search: RowSearch { compiled.search }
+  private var table: TableDescriptor { compiled.search.table }
 
   /// - Returns: false, with nothing done, where the operator has to run.
-  func execute(isDeclined: Bool, _ output: WriteOutput) async throws(SQLError) -> Bool {
-    if let index = plan.index {
+  func execute(_ output: WriteOutput) async throws(SQLError) -> Bool {
+    let asksLeader = mayUseLeader && !compiled.changesEntries && search.fitsLeader(in: executor.transaction)
+    var mutation: TableMutation?
+    if let index = search.index {
       try executor.requireReadable(index.index)
+      mutation = self.mutation(of: .points([]))
+      if asksLeader, let mutation, let entries = try search.entries(of: index, executor.evaluation),
+        try await runAtLeader(LeaderWrite(.change(mutation), keySource: entries), output)
+      {
+        return true
+      }
     } else {
-      try executor.requirePartitions(of: table)
+      mutation = try executor.selection(of: search.keys, in: table, isSearch: true).flatMap(self.mutation(of:))
+      if asksLeader, let mutation, try await runAtLeader(LeaderWrite(.change(mutation)), output) { return true }
     }
-    var step = try plan.step(over: nil, executor.evaluation)
-    if !isDeclined, mayUseLeader, !compiled.changesEntries, try await runAtLeader(step, output) { return true }
     if executor.transaction == nil { executor = try await executor.inTransaction() }
-    if let index = plan.index, !step.isNothing {
-      step =
-        try await executor.keys(of: index).map { keys throws(SQLError) in try plan.step(over: keys, executor.evaluation)
-        } ?? .nothing
+    if let index = search.index, mutation != nil {
+      mutation = try await executor.keys(of: index).flatMap(self.mutation(of:))
     }
     let writer = try RowWriter([operation], of: table, output: output, holdsClaims: true, executor)
     self.writer = writer
-    if case .send(let write) = step, case .change(let mutation) = write.step {
-      guard try await send(mutation, writer, output) else { return false }
-    }
+    if let mutation, try await !send(mutation, writer, output) { return false }
     // `keys(of:)` has counted the scan of an index.
-    if plan.index == nil, let scan = plan.scan { executor.count(scan) }
+    if search.index == nil { executor.count(search.scan) }
     try await writer.finish()
     return true
   }
 
-  private func runAtLeader(_ step: WritePlan.Step, _ output: WriteOutput) async throws(SQLError) -> Bool {
-    guard plan.fits(executor.transaction), case .send(let write) = step,
-      let result = try await executor.result(atLeader: write, on: table)
-    else { return false }
-    if let scan = plan.scan { executor.count(scan) }
+  /// Nil where no row can match.
+  private func mutation(of keys: KeySelection) -> TableMutation? {
+    let evaluation = executor.evaluation
+    let filter = compiled.filter?.foldConstants(evaluation)
+    if filter?.isNeverTrue == true { return nil }
+    let assignments = compiled.assignments?.map {
+      Assignment(column: $0.column, value: $0.value.foldConstants(evaluation))
+    }
+    var mutation = TableMutation(
+      table: table.id, schemaVersion: table.version,
+      mutation: assignments.map { .update(keys, filter: filter, $0) } ?? .delete(keys, filter: filter),
+      returning: compiled.returning?.map { $0.foldConstants(evaluation) })
+    mutation.hasFoundKeys = search.index != nil
+    mutation.followsRows = true
+    if compiled.hasStableChecks { mutation.session = evaluation.session }
+    return mutation
+  }
+
+  private func runAtLeader(_ write: LeaderWrite, _ output: WriteOutput) async throws(SQLError) -> Bool {
+    guard let result = try await executor.result(atLeader: write, on: table) else { return false }
+    executor.count(search.scan)
     try await output.append(result)
     return true
   }
@@ -141,8 +170,4 @@ final class TabletChange: @unchecked Sendable {
     } catch { throw await writer.firstError(before: error) }
     return true
   }
-}
-
-extension WritePlan.Step {
-  fileprivate var isNothing: Bool { if case .nothing = self { true } else { false } }
 }

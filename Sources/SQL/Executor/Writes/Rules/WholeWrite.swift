@@ -1,48 +1,54 @@
 import Expressions
 import Keys
 import Operations
+import Plan
 import Schema
 import SessionState
 import Synchronization
 import Values
 
-/// A statement that a leader did not take.
-package struct DeclinedWrite: Sendable {
-  /// Those of an INSERT, with the numbers that they have drawn.
-  var rows: [Row] = []
-
-  package init(rows: [Row]) { self.rows = rows }
-
-  package init(_ write: LeaderWrite) {
-    if case .change(let change) = write.step, case .insert(let inserted, _) = change.mutation { rows = inserted }
-  }
-}
-
 extension Executor {
   /// The rule that makes one request of a statement whose rows have no index entries or foreign keys to follow them.
-  package func runAtLeader(_ write: LeaderWrite, on table: TableDescriptor) -> LeaderWrite.Outcome {
+  /// - Returns: nil, with nothing done, where the statement takes several steps.
+  func result(atLeader write: LeaderWrite, on table: TableDescriptor) async throws(SQLError) -> MutationResult? {
     let catalog = catalog
     guard settings.optimizes, version(of: table.id, planned: table.version) == table.version,
       write.standsAlone(in: catalog)
-    else { return .declined }
+    else { return nil }
     limits.spillSources?.add(table.allKeys, in: catalog)
-    if let transaction { return transaction.run(write, deadline: deadline) }
-    return .waits { [dataPlane, deadline] () throws(SQLError) in try await dataPlane.run(write, deadline: deadline) }
-  }
-
-  /// The same for an operator.
-  /// - Returns: nil, with nothing done, where the statement takes several steps.
-  func result(atLeader write: LeaderWrite, on table: TableDescriptor) async throws(SQLError) -> MutationResult? {
-    guard let result = try await runAtLeader(write, on: table).awaitResult() else { return nil }
-    counters?.countWrite()
-    counters?.hasWholeWrite.store(true, ordering: .relaxed)
+    let result =
+      if let transaction { try await transaction.run(write, deadline: deadline) } else {
+        try await dataPlane.run(write, deadline: deadline)
+      }
+    guard result != nil, let counters else { return result }
+    counters.countWrite()
+    counters.hasWholeWrite.store(true, ordering: .relaxed)
     return result
+  }
+}
+
+extension StatementPlan {
+  /// Whether its operators need only one request to a leader, and little work on the session's loop.
+  package func isOneWrite(in catalog: CatalogSnapshot) -> Bool {
+    guard slots.isEmpty, changes.isEmpty, !runsRoutines else { return false }
+    guard case .select(let query) = body else {
+      return changesRows && body.subqueries.isEmpty && isCheap(in: catalog)
+        && !CompiledWrites.of(self).takesSteps(in: catalog)
+    }
+    guard let (locked, limit) = query.tree?.lockedScan, limit?.offset == nil, limit?.ties == nil else {
+      return false
+    }
+    let search = RowSearch(locked.scan.access.rows, of: locked.scan.access.table)
+    let hasOneKey = search.keys.isPoints && search.keys.candidates.allSatisfy(\.isOneValue)
+    var budget = CostBudget()
+    budget.charge(locked.scan.expressions + [limit?.limit].compactMap { $0 })
+    return budget.holds && search.fitsLeader(in: nil) && (hasOneKey || limit == nil && query.sort.isEmpty)
   }
 }
 
 extension LeaderWrite {
   /// Whether nothing follows from its rows in this catalog, which may be newer than its plan.
-  package func standsAlone(in catalog: CatalogSnapshot) -> Bool {
+  fileprivate func standsAlone(in catalog: CatalogSnapshot) -> Bool {
     guard case .change(let change) = step else { return true }
     guard let table = catalog.tables[change.table], table.version == change.schemaVersion else { return false }
     return switch change.mutation {

@@ -1,0 +1,85 @@
+import Executor
+import Expressions
+import Keys
+import Operations
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// What one attempt of a statement asks of its session: it runs the functions and triggers, and begins the transaction.
+final class SessionOfStatement: @unchecked Sendable {
+  // `@unchecked`: only the triggers change, and the parts of a statement that writes run one at a time.
+
+  /// What the statement reads. A transaction that it begins takes its snapshot for these keys.
+  enum Scope: Sendable {
+    case nothing
+    case keys(PlannedStatement, EvaluationContext)
+    case everything
+  }
+
+  /// The session keeps its open cursors, and these keep their executors, until it ends. A weak reference would slow down each use
+  /// of the session.
+  private let session: SQLSession
+  private let caller: CallingStatement
+  private let scope: Scope
+  private let versions: LockedVersions
+  private let sink: any ResultSink
+  private lazy var triggers = TriggerCalls(from: caller, in: session, sink: sink)
+  let codeRoles: CodeRoles?
+
+  init(
+    _ caller: CallingStatement, reading scope: Scope, in session: SQLSession, _ versions: LockedVersions,
+    _ codeRoles: CodeRoles?, sink: any ResultSink
+  ) {
+    self.caller = caller
+    self.scope = scope
+    self.session = session
+    self.versions = versions
+    self.codeRoles = codeRoles
+    self.sink = sink
+  }
+}
+
+extension SessionOfStatement: SessionCalls {
+  func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum {
+    try await value(of: source, context, in: session)
+  }
+
+  private func value(of source: SlotSource, _ context: EvaluationContext, in session: isolated SQLSession)
+    async throws(SQLError) -> Datum
+  {
+    try await SlotValues(context, of: caller, on: session.queryLoop, sink: sink).value(of: source, in: session)
+  }
+
+  func rows(of call: RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows {
+    try await session.rows(of: call, arguments, from: caller, sink: sink)
+  }
+
+  func repeated(_ call: RoutineCall) -> (any RepeatedFunction)? {
+    call.runsInMachine ? FunctionOfRows(call, from: caller, in: session, sink: sink) : nil
+  }
+
+  func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32 {
+    versions.version(of: table, planned: planned, in: transaction)
+  }
+}
+
+extension SessionOfStatement: WritingSession {
+  func transaction() async throws(SQLError) -> any Transaction {
+    try await session.beginWrites { [scope, catalog = caller.catalog] in
+      if case .nothing = scope { return [] }
+      guard case .keys(let planned, let evaluation) = scope, let catalog else { return [.everything] }
+      return planned.keys(in: catalog, evaluation)
+    }
+  }
+
+  func holds(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Bool {
+    if event.trigger.condition == nil { return true }
+    return try await triggers.holds(event, beforeStatements)
+  }
+
+  func fire(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Row? {
+    try await triggers.fire(event, beforeStatements)
+  }
+}
