@@ -263,11 +263,35 @@ final class Relation {
   }()
 
   /// The same without the rows that a write in WITH returns.
-  var readsStoredRows: Bool {
+  private var readsStoredRows: Bool {
     if case .source(let source) = operation, case .common(let table) = source.operation, case .change = table.rows {
       return false
     }
     return inputs.isEmpty ? readsTable : inputs.contains(where: \.readsStoredRows)
+  }
+
+  private lazy var hasOrderedCalls: Bool = {
+    if case .call(let call, _) = operation, call.isOrderedCall { return true }
+    if case .source(let source) = operation, case .common(let table) = source.operation {
+      return table.queries.contains(where: \.hasOrderedCalls)
+    }
+    return inputs.contains(where: \.hasOrderedCalls)
+  }()
+
+  /// The same rows, with the stored ones read to their end first. That happens below the calls whose order shows: a row passes all
+  /// of these before the next row passes one.
+  var readingAhead: Relation {
+    if case .readAhead = operation { return self }
+    if hasOrderedCalls {
+      switch operation {
+      case .scan, .source, .limit: return self
+      case .join: return over([inputs[0].readingAhead, inputs[1]])
+      case .setOperation: return over(inputs.map(\.readingAhead))
+      case .group, .lock: break
+      default: return over(input.readingAhead)
+      }
+    }
+    return readsStoredRows ? Relation(.readAhead, [self]) : self
   }
 
   /// Whether its rows come in the order of an ORDER BY.

@@ -195,11 +195,8 @@ extension TreeBuilder {
       subquery.guards = Array(premises.prefix(Self.premisesMax))
     }
     // A volatile function may write to the tables that its query reads.
-    if subquery.hasEffects, subquery.routineCall != nil || !subquery.isOrderedCall, !block.isReadAhead,
-      block.relation.readsStoredRows
-    {
-      block.relation = Relation(.readAhead, [block.relation])
-      block.isReadAhead = true
+    if subquery.hasEffects, subquery.routineCall != nil || !subquery.isOrderedCall {
+      block.relation = block.relation.readingAhead
     }
     let rows = joining(subquery, to: block.relation, in: block, isOfCondition: isOfCondition, behind: awaited)
     block.relation = rows.relation

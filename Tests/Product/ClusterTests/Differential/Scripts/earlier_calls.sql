@@ -10,3 +10,32 @@ SELECT seen(), put(), seen()
 SELECT g, seen(), put(), seen() FROM generate_series(1, 3) g
 SELECT * FROM put() p, listed(p)
 SELECT both_calls()
+-- A subquery between two volatile calls keeps their order, and sees none of their writes
+CREATE TABLE tally (id int PRIMARY KEY, n int)
+INSERT INTO tally VALUES (1, 0), (2, 0), (3, 0)
+CREATE FUNCTION bump(int) RETURNS int LANGUAGE sql AS 'UPDATE tally SET n = n + 1 WHERE id = $1 RETURNING n'
+CREATE FUNCTION spawn() RETURNS int LANGUAGE sql AS 'INSERT INTO tally SELECT max(id) + 1, 0 FROM tally RETURNING id'
+CREATE FUNCTION tallied(int) RETURNS int LANGUAGE sql STABLE AS 'SELECT n FROM tally WHERE id = $1'
+SELECT g, bump(1), tallied(1), bump(1) FROM generate_series(1, 3) g
+SELECT g, bump(2), (SELECT n FROM tally WHERE id = g), bump(2) FROM generate_series(1, 3) g
+SELECT g, bump(3), EXISTS (SELECT FROM tally WHERE id = g + 3), spawn(), bump(3) FROM generate_series(1, 4) g
+SELECT g, spawn(), g + 7 IN (SELECT id FROM tally), spawn() FROM generate_series(1, 3) g
+SELECT g, bump(1) FROM generate_series(1, 20) g WHERE bump(1) > 0 AND spawn() IN (SELECT id + 3 FROM tally)
+SELECT id, bump(id), (SELECT sum(n) FROM tally o WHERE o.id <= t.id), bump(1) FROM tally t WHERE id = 2
+SELECT * FROM tally ORDER BY id
+-- The calls of one row stay together, also over a table and through a subquery in FROM
+CREATE TABLE three (id int PRIMARY KEY)
+INSERT INTO three VALUES (1), (2), (3)
+CREATE SEQUENCE drawn
+CREATE FUNCTION last_drawn() RETURNS bigint LANGUAGE plpgsql AS $$BEGIN RETURN currval('drawn'); END$$
+CREATE FUNCTION grow() RETURNS int LANGUAGE sql AS 'INSERT INTO three SELECT max(id) + 1 FROM three RETURNING id'
+SELECT nextval('drawn'), last_drawn() FROM three
+SELECT last_drawn() FROM three WHERE nextval('drawn') > 0
+SELECT set_config('a.b', id::text, true) = current_setting('a.b'), bump(id) > 0, current_setting('a.b') FROM three
+SELECT x, bump(1) FROM (SELECT bump(1) x FROM three) s
+SELECT x, bump(1) FROM three t, LATERAL (SELECT bump(1) x, t.id) s
+SELECT x, last_drawn() FROM (SELECT nextval('drawn') x FROM three LIMIT 2) s
+WITH w AS (SELECT bump(1) x FROM three) SELECT x, bump(1) FROM w
+SELECT x, bump(1) FROM (SELECT bump(1) x FROM three UNION ALL SELECT bump(1) FROM three) s
+SELECT count(*), max(g) FROM (SELECT x, grow() g FROM (SELECT nextval('drawn') x FROM three LIMIT 100) s) o
+WITH w AS (SELECT nextval('drawn') x FROM three) SELECT count(grow()), count(x) FROM w
