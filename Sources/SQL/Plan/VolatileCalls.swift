@@ -24,23 +24,6 @@ extension StatementPlan {
     let all = Set(drawn.joined())
     return drawn.count > 1 && (all.contains(nil) || all.count < drawn.joined().count)
   }
-
-  /// Whether a `STABLE` function that the session runs reads the statement's snapshot between its rows.
-  package var callsStableFunctionForRows: Bool {
-    runsRoutines
-      && parts.contains { part in
-        part.subqueries.containsCall(where: \.isStableRoutine)
-          || part.source?.containsCall(where: \.isStableRoutine) == true
-      }
-  }
-
-  /// Whether such a function reads it before the first row. A statement sees what its volatile calls have waited for.
-  package var beginsWithStableCalls: Bool {
-    switch body {
-    case .utility, .routine: false
-    default: slots.contains(where: \.isStableRoutine) && !slots.contains(where: \.isVolatile)
-    }
-  }
 }
 
 extension StatementPlan.Body {
@@ -58,14 +41,6 @@ extension StatementPlan.Body {
 }
 
 extension SlotSource {
-  fileprivate var isStableRoutine: Bool {
-    switch self {
-    case .routine(let call, _), .fold(let call, _, _, _): call.function.volatility == .stable
-    case .within(_, let call): call.isStableRoutine
-    default: false
-    }
-  }
-
   /// Whether it takes the next number of a sequence, which no stored row depends on.
   fileprivate var onlyDraws: Bool {
     switch self {
@@ -83,7 +58,7 @@ extension [SubqueryPlan] {
 }
 
 extension SelectPlan {
-  fileprivate func containsCall(where test: (SlotSource) -> Bool) -> Bool {
+  func containsCall(where test: (SlotSource) -> Bool) -> Bool {
     subqueries.containsCall(where: test) || source.queries.contains { $0.containsCall(where: test) }
   }
 }

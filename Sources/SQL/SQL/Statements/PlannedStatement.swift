@@ -15,7 +15,7 @@ final class PlannedStatement: Sendable {
   let place: TreePlace?
   /// Whether the session's loop may carry the plan out.
   let isCheap: Bool
-  let callsStableFunctionForRows: Bool
+  let stableCalls: StableCalls
   /// Set for a query that locks rows, or whose inner queries do.
   let lockStrength: RowLockStrength?
   /// For `EXPLAIN`, that of the statement which it explains.
@@ -40,7 +40,7 @@ final class PlannedStatement: Sendable {
     place = statement.place
     planningNanoseconds = nanoseconds
     isCheap = plan.isCheap(in: context.catalog)
-    callsStableFunctionForRows = plan.callsStableFunctionForRows
+    stableCalls = StableCalls(of: plan, in: context.catalog)
     lockStrength = if case .select(let query) = plan.body { query.innermostLocking?.strength } else { nil }
     let explained: StatementPlan? = if case .explain(let inner) = plan.body { inner.statement } else { nil }
     let isOneWrite = context.optimizes && plan.slots.isEmpty && (explained ?? plan).isOneWrite(in: context.catalog)

@@ -16,14 +16,14 @@ enum SnapshotChoice {
     try await beginShared(execution, planned, in: data, of: session)
   }
 
-  /// For a statement whose plan tells which keys it reads. Its first read takes the snapshot.
-  /// - Returns: false for one that shares its snapshot with functions.
+  /// For a statement whose first read may take the snapshot.
+  /// - Returns: false for one that shares its snapshot with functions, and may wait before they read.
   static func beginScoped(
     _ execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
   ) -> Bool {
-    if session.routines.keepsSnapshot || planned.callsStableFunctionForRows { return false }
+    if session.routines.keepsSnapshot || planned.stableCalls == .atAnyTime { return false }
     data.beginStatement { [catalog = session.catalog, context = execution.evaluation] in
-      planned.keys(in: catalog, context)
+      planned.stableCalls == .never ? planned.keys(in: catalog, context) : [.everything]
     }
     return true
   }
