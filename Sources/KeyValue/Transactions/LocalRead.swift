@@ -48,18 +48,19 @@ struct LocalRead {
     {
       return nil
     }
-    if case .ranges(let ranges) = read.selection, let relation = catalog.tables[read.table] {
-      let dead = catalog.rangesOfDroppedPartitions(in: relation)
-      guard dead.isEmpty || ranges.subtracting(dead) == ranges, !relation.isStraddled(by: read.selection) else {
-        return nil
-      }
+    guard let placed = catalog.placed(read.table) else { return nil }
+    // A request leaves out the rows of dropped partitions.
+    let dead = placed.hasDeadKeys ? catalog.rangesOfDroppedPartitions(in: placed.relation) : []
+    switch read.selection {
+    case .points(let keys):
+      guard keys.count == 1 || part.range.contains(keys[keys.count - 1]),
+        dead.isEmpty || !keys.contains(where: { dead.contains($0) })
+      else { return nil }
+    case .ranges(let ranges):
+      guard !KeyRange.isLess(part.range.upper, ranges[ranges.count - 1].upper),
+        dead.isEmpty || ranges.subtracting(dead) == ranges, !placed.relation.isStraddled(by: read.selection)
+      else { return nil }
     }
-    let isWithin =
-      switch read.selection {
-      case .points(let keys): keys.count == 1 || part.range.contains(keys[keys.count - 1])
-      case .ranges(let ranges): !KeyRange.isLess(part.range.upper, ranges[ranges.count - 1].upper)
-      }
-    guard isWithin else { return nil }
     self.gateway = gateway
     self.read = read
     tablet = part.tablet
