@@ -101,7 +101,7 @@ final class TabletChange: @unchecked Sendable {
     self.writer = writer
     if let mutation, try await !send(mutation, writer, output) { return false }
     // `keys(of:)` has counted the scan of an index.
-    if search.index == nil { executor.count(search.scan) }
+    if search.index == nil, mutation != nil { executor.count(search.scan) }
     try await writer.finish()
     return true
   }
