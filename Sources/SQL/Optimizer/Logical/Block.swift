@@ -118,12 +118,18 @@ extension TreeBuilder {
       addInitValue(query.subqueries[number], as: number, to: &block)
     }
     let read = expressions + sets.map(\.element.call) + windows.flatMap { $0.expressions + $0.frameExpressions }
-    func addSubqueries(to block: inout Block) {
-      for number in block.missingSubqueries(of: read) where query.subqueries[number].inputs.allSatisfy(block.knows) {
+    func addSubqueries(to block: inout Block, where isDue: (Int) -> Bool = { _ in true }) {
+      for number in block.missingSubqueries(of: read)
+      where isDue(number) && query.subqueries[number].inputs.allSatisfy(block.knows) {
         addSubquery(number, isOfCondition: false, to: &block)
       }
     }
-    addSubqueries(to: &block)
+    // A call whose order shows runs behind the windows, unless they read its value.
+    let ofWindows = block.missingSubqueries(of: windows.flatMap { $0.expressions + $0.frameExpressions })
+    addSubqueries(to: &block) { number in
+      windows.isEmpty || ofWindows.contains(number)
+        || !query.subqueries[number].isOrderedCall && !query.subqueries[number].hasEffects
+    }
     if !windows.isEmpty {
       let calls = windows.map { (column: planning.newColumn($0.type), call: $0.mapped { translated($0, in: block) }) }
       block.relation = Relation(.window(calls), [block.relation])

@@ -18,9 +18,9 @@ struct NearestPath {
   /// Nil where no index serves the order.
   init?(_ sorted: Relation, _ limit: RowLimit, _ search: Search) {
     let planning = search.planning
-    guard case .sort(let keys) = sorted.operation, limit.limit != nil, limit.ties == nil, !keys[0].descending,
-      !keys[0].nullsFirst, planning.context.optimizes, planning.penalty(.indexScan) == 0,
-      case .call(let function, let operands, let type) = sorted.input.expanded(OrderKey(keys[0], in: sorted).value),
+    guard case .sort(let keys) = sorted.operation, limit.limit != nil, limit.ties == nil, let key = keys.first,
+      !key.descending, !key.nullsFirst, planning.context.optimizes, planning.penalty(.indexScan) == 0,
+      case .call(let function, let operands, let type) = sorted.input.expanded(OrderKey(key, in: sorted).value),
       type.kind == .float8, operands.count == 2, Extension.owning(function.rawValue) != nil, !sorted.isVolatile,
       let side = operands.firstIndex(where: \.readsColumns), !operands[1 - side].readsColumns,
       let (scan, replacing) = sorted.input.site(of: operands[side])

@@ -39,3 +39,20 @@ WITH w AS (SELECT bump(1) x FROM three) SELECT x, bump(1) FROM w
 SELECT x, bump(1) FROM (SELECT bump(1) x FROM three UNION ALL SELECT bump(1) FROM three) s
 SELECT count(*), max(g) FROM (SELECT x, grow() g FROM (SELECT nextval('drawn') x FROM three LIMIT 100) s) o
 WITH w AS (SELECT nextval('drawn') x FROM three) SELECT count(grow()), count(x) FROM w
+-- A limit over a subquery with such calls
+SELECT * FROM (SELECT nextval('drawn')) q LIMIT 1
+SELECT * FROM (SELECT bump(1)) q LIMIT 1
+SELECT count(*) FROM (SELECT * FROM (SELECT nextval('drawn') FROM generate_series(1, 3000)) q LIMIT 2 OFFSET 2000) o
+-- The output makes its calls behind the windows
+SELECT last_drawn(), count(*) OVER () FROM generate_series(1, 3) WHERE nextval('drawn') > 0
+SELECT last_drawn(), sum(nextval('drawn')) OVER () FROM generate_series(1, 3)
+SELECT g, nextval('drawn'), rank() OVER (ORDER BY g DESC), last_drawn() FROM generate_series(1, 3) g
+-- The condition of a trigger may call any function
+CREATE TABLE watched (id int PRIMARY KEY)
+CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'
+CREATE FUNCTION watched_before() RETURNS bigint LANGUAGE plpgsql STABLE AS 'BEGIN RETURN (SELECT count(*) FROM watched); END'
+CREATE TRIGGER a BEFORE INSERT ON watched FOR EACH ROW WHEN (watched_before() > 0 AND bump(2) > 0) EXECUTE FUNCTION skip()
+CREATE TRIGGER b BEFORE INSERT ON watched FOR EACH ROW WHEN (nextval('drawn') < 0 OR bump(3) < 0) EXECUTE FUNCTION skip()
+INSERT INTO watched VALUES (1), (2), (3)
+INSERT INTO watched VALUES (4)
+SELECT *, currval('drawn') FROM tally WHERE id IN (2, 3) ORDER BY id
