@@ -16,24 +16,39 @@ package enum StableCalls: Sendable {
   }
 
   private init(of part: StatementPlan.Body, in catalog: CatalogSnapshot) {
-    func has(_ volatility: Volatility, among functions: [TableID]) -> Bool {
-      functions.contains { catalog.tables[$0]?.function?.volatility == volatility }
-    }
     let triggers = part.changedTable.map { catalog.withPartitionTriggers($0).triggers } ?? []
-    let checks = part.changedTable?.routineChecks ?? []
     let defaults = part.newValues.flatMap(\.routines)
     if part.subqueries.containsCall(where: \.isStableRoutine)
       || part.source?.containsCall(where: \.isStableRoutine) == true
-      || has(.stable, among: triggers.flatMap(\.functions) + checks.flatMap(\.routines))
+      || part.changedTable.map(catalog.hasStableTriggerOrCheck) == true
     {
       self = .atAnyTime
-    } else if !has(.stable, among: defaults) {
+    } else if !catalog.hasFunction(.stable, among: defaults) {
       self = .never
-    } else if part.insertsOneGivenRow, !has(.volatile, among: defaults), triggers.allSatisfy(\.isForEachRow) {
+    } else if part.insertsOneGivenRow, !catalog.hasFunction(.volatile, among: defaults),
+      triggers.allSatisfy(\.isForEachRow)
+    {
       self = .beforeWaits
     } else {
       self = .atAnyTime
     }
+  }
+}
+
+extension CatalogSnapshot {
+  package func hasFunction(_ volatility: Volatility, among functions: [TableID]) -> Bool {
+    functions.contains { tables[$0]?.function?.volatility == volatility }
+  }
+
+  /// Whether `COPY` into a table may call a `STABLE` function.
+  package func hasStableCalls(forNewRowsOf table: TableDescriptor) -> Bool {
+    let defaults = table.columns.compactMap { ColumnSource(defaultOf: $0).computed }
+    return hasStableTriggerOrCheck(table) || hasFunction(.stable, among: defaults.flatMap(\.routines))
+  }
+
+  fileprivate func hasStableTriggerOrCheck(_ table: TableDescriptor) -> Bool {
+    let ofTriggers = withPartitionTriggers(table).triggers.flatMap(\.functions)
+    return hasFunction(.stable, among: ofTriggers + table.routineChecks.flatMap(\.routines))
   }
 }
 

@@ -160,7 +160,7 @@ extension TriggerDescriptor {
     var function = FunctionDescriptor(
       name: name, parameters: ["new", "old"].map { .init(name: $0, type: .record, declared: DeclaredType(table.id)) },
       result: .boolean, returnsSet: false, columns: [], body: "SELECT \(condition)", isStrict: false,
-      volatility: .volatile)
+      volatility: .stable)
     // It is stored SQL, which names types and functions by their ids.
     function.dependencies = []
     return function

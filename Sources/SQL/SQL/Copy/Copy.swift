@@ -170,6 +170,7 @@ extension SQLSession {
         object.partition?.table ?? object.id, deadline: executor.deadline)
     }
     let target = try CopyTarget(copy, relation, bindingContext())
+    if catalog.hasStableCalls(forNewRowsOf: target.table) { try await data.takeSnapshot() }
     let isOwn =
       transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0
       && !catalog.needsSession(target.table) && !settings.isReplica

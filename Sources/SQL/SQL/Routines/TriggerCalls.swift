@@ -100,7 +100,7 @@ final class TriggerCalls: @unchecked Sendable {
         if let function = known[kind], !function.site.routine.isEvicted {
           function
         } else if kind.isCondition {
-          try TriggerFunction(conditionOf: event, in: session)
+          try TriggerFunction(conditionOf: event, from: caller, in: session)
         } else {
           try TriggerFunction(of: event, kind, from: caller, in: session)
         }
@@ -134,7 +134,8 @@ private final class TriggerFunction {
   let layout: RowLayout
   private var start: Row?
 
-  init(conditionOf event: TriggerEvent, in session: isolated SQLSession) throws(SQLError) {
+  init(conditionOf event: TriggerEvent, from caller: CallingStatement, in session: isolated SQLSession) throws(SQLError)
+  {
     let key = CompiledRoutine.Key(id: event.trigger.owner?.partition ?? event.table.id, trigger: event.trigger.name)
     let routine = try session.routines.routine(key, in: session.catalog, session.bindingContext()) {
       context throws(SQLError) in
@@ -145,6 +146,9 @@ private final class TriggerFunction {
     }
     site = CallSite(routine, within: session.context(of: event, isOfCondition: true))
     layout = RowLayout(of: event.table, as: nil)
+    // The statement's snapshot covers other tables only where a STABLE function may read it.
+    let callsStable = session.catalog.hasFunction(.stable, among: event.trigger.conditionFunctions)
+    if callsStable, event.actionOwner == nil, caller.hasSnapshot { site.statement = caller }
   }
 
   init(
