@@ -89,7 +89,7 @@ final class RowSteps: Sendable {
     let hasRoutineChecks = kind.firesTriggers && operation != .delete && table.hasRoutineChecks
     let called =
       (hasRoutineChecks ? table.routineChecks.flatMap(\.routines) : []) + fired.flatMap(\.functionsOfCondition)
-    let callsOthers = movesInSteps || called.contains { catalog.tables[$0]?.function?.volatility == .volatile }
+    let callsOthers = movesInSteps || catalog.hasFunction(.volatile, among: called)
     let open = movesInSteps ? Array(table.columns.indices) : changed
     let namesKey = kind.firesTriggers && table.hasTriggerBeforeUpdate && table.hasKey(among: kind.assigned)
     let disabled = DisabledPartitions.of(table, in: catalog)

@@ -12,7 +12,6 @@ struct Block {
   var row: [Expression] = []
   /// The values of subqueries, window functions and set-returning functions.
   var values: [Placeholder: Expression] = [:]
-  var isReadAhead = false
 
   init(_ query: SelectPlan) { self.query = query }
 
