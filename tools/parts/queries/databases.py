@@ -1,4 +1,4 @@
-"""The servers of a comparison, and a session on each that has the same shop."""
+"""The servers of a comparison, and a session on each that has the same tables and rows."""
 
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
@@ -11,6 +11,7 @@ from parts.regression import servers
 from parts.regression.client import Session
 
 from . import traps
+from .clinic import Clinic
 from .shop import LOGIN, ROLE, Shop, must
 
 OTHER_PLANS = "SET enable_hashjoin = off; SET enable_hashagg = off; SET enable_seqscan = off"
@@ -35,6 +36,8 @@ WAYS = {
     "gathering": ("colocated", "SET force_parallel_mode = on"),
     "self-check": ("postgresql", OTHER_PLANS),
 }
+# With the way that only the benchmark has.
+ALL_WAYS = WAYS | {"thirds": ("thirds", "")}
 
 
 def spares_rows(way: str, seed: int, shapes: frozenset[str]) -> bool:
@@ -46,7 +49,7 @@ def spares_rows(way: str, seed: int, shapes: frozenset[str]) -> bool:
 
 
 @contextmanager
-def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator[tuple[Session, dict[str, Session]]]:
+def sessions(schema: Shop | Clinic, ways: list[str], port: int, timeout: float) -> Iterator[tuple[Session, dict[str, Session]]]:
     """PostgreSQL's session, and that of each way."""
     with ExitStack() as stack:
         directory = Path(stack.enter_context(TemporaryDirectory(prefix="apus-queries-")))
@@ -62,7 +65,7 @@ def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator
         loaded: set[str] = set()
 
         def connect(layout: str, settings: str) -> Session:
-            name = "spread" if layout == "colocated" else layout
+            name = {"colocated": "spread", "thirds": "single"}.get(layout, layout)
             first_database = "postgres" if name == "postgresql" else "apus"
             if name not in running:
                 running[name] = stack.enter_context(starts[name])
@@ -72,12 +75,15 @@ def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator
                 loaded.add(layout)
                 administer(server, first_database, f"CREATE DATABASE {layout}")
                 with closing(Session(server.port, layout, timeout=600)) as loader:
-                    places = {"split": TABLESPACES, "spread": ("pg_default",)}.get(layout, ())
-                    shop.load(loader, places, is_distributed=layout == "colocated")
-                    traps.load(shop, loader, places)
+                    places = {"split": TABLESPACES, "spread": ("pg_default",), "thirds": ("pg_default",)}.get(layout, ())
+                    if isinstance(schema, Shop):
+                        schema.load(loader, places, is_distributed=layout == "colocated")
+                        traps.load(schema, loader, places)
+                    else:
+                        schema.load(loader, places)
             session = stack.enter_context(closing(Session(server.port, layout, timeout + 60)))
-            own = settings.format(rule=RULES[shop.seed % len(RULES)])
+            own = settings.format(rule=RULES[schema.seed % len(RULES)])
             must(session, f"{LOGIN}; {own}; SET statement_timeout = {int(timeout * 1000)}")
             return session
 
-        yield connect("postgresql", ""), {way: connect(*WAYS[way]) for way in ways}
+        yield connect("postgresql", ""), {way: connect(*ALL_WAYS[way]) for way in ways}

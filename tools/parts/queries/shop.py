@@ -2,7 +2,7 @@
 
 import json
 import random
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -68,6 +68,11 @@ def must(session: Session, sql: str, copy_data: bytes = b"") -> Answer:
     if answer.state:
         raise Failed(sql, answer)
     return answer
+
+
+def copy(session: Session, table: str, rows: Iterable[tuple[object, ...]]) -> None:
+    lines = ("\t".join("\\N" if value is None else str(value) for value in row) + "\n" for row in rows)
+    must(session, f"COPY {table} FROM STDIN", "".join(lines).encode())
 
 
 def moment(share_of_year: float) -> datetime:
@@ -149,7 +154,6 @@ class Shop:
                 must(session, f"CREATE TABLE {table} ({columns}){place(number)}{split}")
             if is_distributed and table in DISTRIBUTED:
                 must(session, f"SELECT create_distributed_table('{table}', '{DISTRIBUTED[table]}', shard_count => 3)")
-            lines = ("\t".join("\\N" if value is None else str(value) for value in row) + "\n" for row in self.rows(table))
-            must(session, f"COPY {table} FROM STDIN", "".join(lines).encode())
+            copy(session, table, self.rows(table))
         for sql in (*(f"CREATE {index}" for index in self.indexes), *VIEWS_AND_POLICIES, f"VACUUM ANALYZE {', '.join(TABLES)}"):
             must(session, sql)
