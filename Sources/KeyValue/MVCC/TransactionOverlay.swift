@@ -236,7 +236,8 @@ package struct TransactionOverlay: Sendable {
   /// All documents in key order.
   package mutating func writes() -> [DocumentWrite] {
     if let sorted { return sorted }
-    let made = inOrder(latest.map(\.value) + unhashedNumbers)
+    let made =
+      count == entries.count ? Self.inOrder(entries.map(\.write)) : inOrder(latest.map(\.value) + unhashedNumbers)
     sorted = made
     return made
   }
@@ -277,10 +278,12 @@ package struct TransactionOverlay: Sendable {
   private func inOrder(_ numbers: consuming [Int]) -> [DocumentWrite] {
     // The rows of a load mostly came in key order, and the sort is quick then.
     numbers.sort()
-    numbers.sort { [entries, firstNumber] in
-      KeyRange.isLess(entries[$0 - firstNumber].write.documentKey, entries[$1 - firstNumber].write.documentKey)
-    }
-    return numbers.map { entries[$0 - firstNumber].write }
+    return Self.inOrder(numbers.map { entries[$0 - firstNumber].write })
+  }
+
+  private static func inOrder(_ writes: consuming [DocumentWrite]) -> [DocumentWrite] {
+    if writes.count > 1 { writes.sort { KeyRange.isLess($0.documentKey, $1.documentKey) } }
+    return writes
   }
 
   /// Takes over the order that a copy has, if nothing has changed since it was made.

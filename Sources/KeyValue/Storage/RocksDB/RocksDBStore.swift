@@ -19,7 +19,7 @@ final class RocksDBStore: PlainStore {
   private let spares = SpareIterators()
   private let retention: SharedRetention
   /// Held across a write, so that frontier and data cannot be paired wrongly.
-  private let writer = Mutex(())
+  private let writer = Mutex(NativeBatch())
   private let ingester = Mutex(())
   let rows: RowCache.Part
   private let filter: MemtableFilter
@@ -58,24 +58,13 @@ final class RocksDBStore: PlainStore {
 
   func write(_ batch: borrowing WriteBatch, frontier: Frontier) throws(StorageError) {
     let database = try openDatabase()
-    let native = unsafe rocksdb_writebatch_create()!
-    defer { unsafe rocksdb_writebatch_destroy(native) }
-    unsafe batch.bytes.withUnsafeBytes { bytes in
-      guard let start = unsafe bytes.baseAddress?.assumingMemoryBound(to: CChar.self) else { return }
-      for change in batch.changes {
-        let key = unsafe start + change.start
-        if change.isDeletion {
-          unsafe rocksdb_writebatch_delete(native, key, change.keyCount)
-        } else {
-          unsafe rocksdb_writebatch_put(native, key, change.keyCount, key + change.keyCount, change.valueCount)
-        }
-      }
-    }
-    unsafe withBytes(Self.frontierKey, frontier.encoded) { unsafe rocksdb_writebatch_put(native, $0, $1, $2, $3) }
     RocksDBHandle.stopCounting()
-    try writer.withLock { _ throws(StorageError) in
+    try writer.withLock { native throws(StorageError) in
       frontier.requireNotBefore(appliedFrontier)
-      try StorageError.check { unsafe rocksdb_write(database.pointer, database.writeOptions, native, $0) }
+      defer { native.clear() }
+      native.add(batch)
+      native.put(frontier.encoded, at: Self.frontierKey)
+      try native.write(to: database)
       rows.wrote(batch)
       state.withLock { $0.applied = frontier }
     }

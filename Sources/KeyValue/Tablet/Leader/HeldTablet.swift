@@ -138,12 +138,16 @@ package struct HeldTablet {
   /// Nil unless the transaction can lock these keys now, and read their newest versions.
   private func reader(locking keys: [[UInt8]], _ locking: RowLocking, in target: WriteTarget) -> RowReader? {
     guard locking.keptKey == nil, locking.probe == nil, locking.order.isEmpty,
-      // A lock on a key alone does not conflict with a prepared writer, whose commit the read has to see.
-      leader.readTimeAtOnce(context.readTime, of: .points(keys), for: context.id) != nil,
-      areFree(keys, locking.strength, isRead: true), areUnchanged(keys, target)
+      passesPreparedWriters(of: keys), areFree(keys, locking.strength, isRead: true), areUnchanged(keys, target)
     else { return nil }
     let overlay = leader.overlay(over: keys, of: known)
     return RowReader(store: store, codec: target.codec, historyCutoff: .zero, overlay: overlay)
+  }
+
+  /// A lock on a key alone does not conflict with a prepared writer, whose commit the read has to see.
+  private func passesPreparedWriters(of keys: [[UInt8]]) -> Bool {
+    if context.readTime == nil, leader.tablet.ledger.staged.isEmpty { return true }
+    return leader.readTimeAtOnce(context.readTime, of: .points(keys), for: context.id) != nil
   }
 
   private func evaluate(_ mutation: TableMutation, at keys: [[UInt8]], in target: WriteTarget) -> EvaluatedMutation? {
@@ -202,6 +206,7 @@ package struct HeldTablet {
       preconditionFailure("\(context.id) cannot be opened at the end of its call")
     }
     leader.tablet.ticksUnused = 0
+    leader.keysOfLastCall = keys
     transaction.noteCall(context.statement, at: leader.now)
     let wish = LockTable.Wish(keys: keys, strength: strength)
     let undoneWith = transaction.hasSpilled ? nil : context.statement

@@ -84,6 +84,8 @@ final class TabletLeader {
   var preferenceTried: UInt64?
   /// Since when a fence that is ahead of this node's catalog has held up writes to a relation, in monotonic nanoseconds.
   var fencedSince: [TableID: UInt64] = [:]
+  /// Those that the latest call of a `HeldTablet` has locked. An overloaded host samples them.
+  var keysOfLastCall: [[UInt8]] = []
   /// What transactions have used since the last tick. Each target keeps a catalog alive, so it stays no longer.
   var recentTargets = SmallDictionary<
     TableID, (version: UInt32, held: TabletReplica.HeldRelation, target: WriteTarget)

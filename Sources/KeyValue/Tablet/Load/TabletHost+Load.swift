@@ -96,6 +96,15 @@ extension TabletHost {
     }
   }
 
+  /// Comes right behind a call of a `HeldTablet`.
+  func sample(callAt replica: TabletReplica, _ context: TransactionContext) {
+    noteUse(of: CollectionOfOne(replica.id), by: context.id.start)
+    guard load.meter.overloadedWindows > 0, let keys = replica.leader?.keysOfLastCall else { return }
+    load.samples[replica.id, default: KeySample()].add(context.id, isFirst: context.epoch == nil, tick: ticks) {
+      KeyRange.sampled(.points(keys))
+    }
+  }
+
   func sample(_ payload: MutateRequest.Payload, in tablet: TabletID, _ context: TransactionContext?) {
     noteUse(of: CollectionOfOne(tablet), by: context?.id.start)
     guard load.meter.overloadedWindows > 0 else { return }

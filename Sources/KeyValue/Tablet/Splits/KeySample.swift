@@ -19,7 +19,7 @@ package struct KeySample: Sendable {
   ///   - span: asked only for a request that belongs to the sample.
   package mutating func add(_ transaction: TransactionID?, isFirst: Bool, tick: UInt64, span: () -> KeyRange?) {
     if let position = transaction.flatMap({ positions[$0] }) {
-      if let wider = span().flatMap({ KeyRange(covering: [$0, spans[position]]) }) { spans[position] = wider }
+      if let span = span() { spans[position].widen(to: span) }
       return
     }
     if taken.tick != tick { taken = (tick, 0) }
@@ -58,21 +58,25 @@ package struct KeySample: Sendable {
 extension KeyRange {
   /// The smallest range that contains all of these keys; in a colocation group, the positions of their hashes (`TabletSpan`).
   static func sampled(_ selection: KeySelection) -> KeyRange? {
-    KeyRange(
-      covering: selection.asRanges.map { range in
-        guard let group = GroupID(startOf: range.lower) else { return range }
-        func start(_ key: [UInt8]) -> [UInt8] {
-          Array(TabletSpan.position(of: key).prefix(GroupID.byteCount + PrimaryKey.hashSize))
-        }
-        let endsWithin = StorageID(startOf: range.upper) == StorageID(startOf: range.lower)
-        return KeyRange(lower: start(range.lower), upper: endsWithin ? start(range.upper) + [0] : group.keys.upper)
-      })
+    var all: KeyRange?
+    for range in selection.asRanges {
+      let own = range.sampled
+      if all?.widen(to: own) == nil { all = own }
+    }
+    return all
   }
 
-  /// The smallest range that contains all of these; nil for none.
-  init?(covering ranges: [KeyRange]) {
-    guard let lower = ranges.map(\.lower).min(by: Self.isLess), let upper = ranges.map(\.upper).max(by: Self.isLess)
-    else { return nil }
-    self.init(lower: lower, upper: upper)
+  private var sampled: KeyRange {
+    guard let group = GroupID(startOf: lower) else { return self }
+    func start(_ key: [UInt8]) -> [UInt8] {
+      Array(TabletSpan.position(of: key).prefix(GroupID.byteCount + PrimaryKey.hashSize))
+    }
+    let endsWithin = StorageID(startOf: upper) == StorageID(startOf: lower)
+    return KeyRange(lower: start(lower), upper: endsWithin ? start(upper) + [0] : group.keys.upper)
+  }
+
+  fileprivate mutating func widen(to other: KeyRange) {
+    if Self.isLess(other.lower, lower) { lower = other.lower }
+    if Self.isLess(upper, other.upper) { upper = other.upper }
   }
 }

@@ -43,22 +43,16 @@ extension TabletHost {
   }
 
   /// Locks or writes a few rows for a transaction that runs on this loop.
-  /// - Parameter request: the same as a request. Only an overloaded loop asks for it, to find its busy keys.
   /// - Returns: nil, with nothing done, where that would wait or fail. Then `mutate` does it, or says what is wrong.
   package nonisolated func call(
-    _ tablet: TabletID, about table: TableID, for context: TransactionContext,
-    as request: () -> MutateRequest.Payload, _ work: (HeldTablet) -> MutateAnswer?
+    _ tablet: TabletID, about table: TableID, for context: TransactionContext, _ work: (HeldTablet) -> MutateAnswer?
   ) -> MutateAnswer? {
     guard let replica = onOwnLoop(with: tablet, { $0.replicas[$1] }), replica.leader != nil else { return nil }
     let span = beginSpan("write", in: tablet, table: table)
     guard let held = HeldTablet(replica, for: context), let answer = work(held) else { return nil }
     span?.end()
     replica.origins.count(context.id.gateway)
-    if onOwnLoop(with: (), { host, _ in host.load.meter.overloadedWindows > 0 }) {
-      onOwnLoop(with: (request(), tablet, context)) { $0.sample($1.0, in: $1.1, $1.2) }
-    } else {
-      onOwnLoop(with: (tablet, context.id.start)) { $0.noteUse(of: CollectionOfOne($1.0), by: $1.1) }
-    }
+    onOwnLoop(with: (replica, context)) { $0.sample(callAt: $1.0, $1.1) }
     return answer
   }
 

@@ -38,9 +38,7 @@ struct LeaderCall {
     let selection = given.selection
     var searches = given.hasFoundKeys
     if case .ranges? = selection { searches = true }
-    let result = call.run(over: selection, keysFrom: source, writes: true, searches: searches) {
-      .rows(given)
-    } work: { tablet in
+    let result = call.run(over: selection, keysFrom: source, writes: true, searches: searches) { tablet in
       if given.recordsSteps == recordsSteps { return tablet.write(given, keysFrom: source) }
       var mutation = given
       mutation.recordsSteps = recordsSteps
@@ -59,8 +57,6 @@ struct LeaderCall {
     else { return nil }
     var rows: [LockedRow] = []
     let result = call.lock(.points(lock.keys), lock.locking, keysFrom: nil, isNewest: lock.isNewest) {
-      .lock(lock.read, lock.locking)
-    } work: {
       $0.lock(lock, into: &rows)
     }
     return result == nil ? nil : rows
@@ -79,8 +75,6 @@ struct LeaderCall {
       source == nil || transaction.options.isolation != .serializable
     else { return nil }
     return call.lock(read.selection, locking, keysFrom: source, isNewest: isNewest) {
-      .lock(read, locking)
-    } work: {
       $0.lock(read, locking, keysFrom: source)
     }
   }
@@ -116,7 +110,7 @@ struct LeaderCall {
 
   private func lock(
     _ selection: KeySelection, _ locking: RowLocking, keysFrom source: TableRead?, isNewest: Bool,
-    request: () -> MutateRequest.Payload, work: (HeldTablet) -> MutateAnswer?
+    work: (HeldTablet) -> MutateAnswer?
   ) -> MutationResult? {
     if isNewest {
       guard (try? transaction.requireAttachedRows(of: relation, readsNewest: true)) != nil else { return nil }
@@ -125,8 +119,7 @@ struct LeaderCall {
       return nil
     }
     let result = run(
-      over: selection, keysFrom: source, writes: false, searches: true, isNewest: isNewest, request: request, work: work
-    )
+      over: selection, keysFrom: source, writes: false, searches: true, isNewest: isNewest, work: work)
     if result != nil, !locking.onlyLooks(at: selection, isNewest: isNewest) { note(reading: selection, of: relation) }
     return result
   }
@@ -136,7 +129,7 @@ struct LeaderCall {
   ///   - searches: whether the rows are those of the snapshot, also at `READ COMMITTED`.
   private func run(
     over selection: KeySelection?, keysFrom source: TableRead?, writes: Bool, searches: Bool, isNewest: Bool = false,
-    request: () -> MutateRequest.Payload, work: (HeldTablet) -> MutateAnswer?
+    work: (HeldTablet) -> MutateAnswer?
   ) -> MutationResult? {
     // Keys of other relations may lie between those of its partitions.
     if case .ranges? = selection, catalog.isPartitioned(relation) { return nil }
@@ -163,7 +156,7 @@ struct LeaderCall {
       // Only the first statement in a tablet needs its descriptor.
       let descriptor = context.epoch == nil ? catalog.tablets[tablet] : nil
       guard context.epoch != nil || descriptor != nil,
-        let answer = host.call(tablet, about: relation.id, for: context, as: request, work)
+        let answer = host.call(tablet, about: relation.id, for: context, work)
       else { return nil }
       if let descriptor { state.participants.join(descriptor) }
       state.note(answer, to: context, in: tablet, using: relation, writes: writes)
