@@ -48,7 +48,7 @@ extension TableDescriptor {
     guard !hasPartitionStorages, positions.count == form.parts.count, !key.isEmpty else {
       return key = try documentKey(keyValues: positions.map { row[$0] })
     }
-    key.removeLast(key.count - PrimaryKey.storageIDSize)
+    key.replaceSubrange(PrimaryKey.storageIDSize..<key.count, with: EmptyCollection())
     try form.append(count: positions.count, to: &key) { row[positions[$0]] }
   }
 

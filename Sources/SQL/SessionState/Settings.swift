@@ -55,6 +55,8 @@ package struct Settings: Sendable {
   package private(set) var isReplica = false
   /// `standard_conforming_strings`.
   package private(set) var hasStandardStrings = true
+  /// `pg_dump` may be given any application name. But it turns off a setting that other clients leave alone.
+  package private(set) var isOfDump = false
   private var functionNumber = 0
   /// Whether the cluster was a standby when the transaction began.
   package var isOnStandby = false {
@@ -446,6 +448,7 @@ package struct Settings: Sendable {
     parts.format = format
     isReplica = current("session_replication_role") == "replica"
     applicationName = current("application_name")
+    isOfDump = applicationName == "pg_dump" || current("synchronize_seqscans") == "off"
     statementTimeoutMilliseconds = SettingParser.base(current("statement_timeout"), .milliseconds)
     workMemoryBytes = 1024 * SettingParser.base(current("work_mem"), .kilobytes)
     clientMinMessages =

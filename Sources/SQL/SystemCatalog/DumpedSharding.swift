@@ -107,10 +107,3 @@ package struct DumpedSharding {
     return values.isEmpty ? "" : " SPLIT AT VALUES (\(values.joined(separator: ", ")))"
   }
 }
-
-extension Settings {
-  /// `pg_dump` may be given any application name. But it turns off a setting that other clients leave alone.
-  package var isOfDump: Bool {
-    applicationName == "pg_dump" || (try? value("synchronize_seqscans")) == "off"
-  }
-}

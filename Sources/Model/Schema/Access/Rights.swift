@@ -15,8 +15,30 @@ package struct Rights: Sendable {
     self.role = role
     self.catalog = catalog
     self.database = database
-    isSuperuser = role == .superuser || catalog.tables[role]?.role?.isSuperuser == true
-    inherited = isSuperuser ? [] : Self.roles(of: role, in: catalog, database, inheritedOnly: true)
+    if role == .superuser {
+      isSuperuser = true
+      inherited = []
+      return
+    }
+    let known = catalog.derived.value(for: role) { Standing(of: role, in: catalog, database) }
+    let standing =
+      known.flatMap { $0.database.utf8.elementsEqual(database.utf8) ? $0 : nil }
+      ?? Standing(of: role, in: catalog, database)
+    isSuperuser = standing.isSuperuser
+    inherited = standing.inherited
+  }
+
+  /// What a catalog says of a role. The catalog keeps it for the first database that asks.
+  private final class Standing: Sendable {
+    let database: String
+    let isSuperuser: Bool
+    let inherited: [RoleID]
+
+    init(of role: RoleID, in catalog: CatalogSnapshot, _ database: String) {
+      self.database = database
+      isSuperuser = catalog.tables[role]?.role?.isSuperuser == true
+      inherited = isSuperuser ? [] : Rights.roles(of: role, in: catalog, database, inheritedOnly: true)
+    }
   }
 
   /// The database's owner is the one member of `pg_database_owner`.
