@@ -423,9 +423,10 @@ let suites: [Target] = [
   suite(
     "SQL/SQLTests",
     [
-      "Catalog", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "Operations",
-      "Passwords", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "TestSupport", "Transactions", "Values",
-    ], exclude: ["Scripts"]),
+      "Binder", "Catalog", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "Operations",
+      "Optimizer", "Passwords", "Plan", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "TestSupport",
+      "Transactions", "Values",
+    ], exclude: ["Rules", "Scripts"]),
   suite(
     "Fronts/PostgresWireTests",
     ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),

@@ -58,7 +58,7 @@ struct ExpiryPass {
         let expression = (option.first?[0].string ?? "").dropFirst(Expiry.expressionOption.count + 1)
         var pass = ExpiryPass(
           target: target, upkeep: upkeep, session: session, isExpired: "(\(expression)) <= now()", report: report,
-          pace: Pace(upkeep, keyColumnCount: target.keyColumnCount), outcome: Outcome(), failedCount: 0,
+          pace: Pace(upkeep), outcome: Outcome(), failedCount: 0,
           referenced: [])
         try await pass.deleteAll()
         return pass.outcome

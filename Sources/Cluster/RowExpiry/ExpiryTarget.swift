@@ -18,7 +18,6 @@ struct ExpiryTarget: Sendable {
   }
 
   let rows: TableDescriptor
-  let keyColumnCount: Int
   /// The quoted columns by which an error names a row.
   let keyNames: [String]
   /// Statements name the declarer, so that its privileges and its statement triggers apply.
@@ -54,7 +53,6 @@ struct ExpiryTarget: Sendable {
       $0.traits.expiryPolicy?.expiry?.isPaused == true
     }
     refersToItself = table.foreignKeys.contains { $0.referencedTable == table.id }
-    keyColumnCount = max(1, table.userKeyPositions.count)
     keyNames = table.hasUserKey ? table.userKeyPositions.map { SQLText.identifier(table.columns[$0].name) } : ["ctid"]
     rule = Rule(
       declarer: declarer.id, owner: declarer.access.owner, options: options, isOff: isOff(rows.homeDatabase),

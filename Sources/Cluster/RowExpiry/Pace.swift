@@ -12,7 +12,6 @@ struct Pace {
   static let applicationName = "apus expiry"
 
   private(set) var batchRows = 4
-  private let batchRowsMax: Int
   private let upkeep: Upkeep
   /// About what a batch spends on round trips.
   private var fastestSeconds = Double.infinity
@@ -24,12 +23,9 @@ struct Pace {
 
   /// Beside clients that are always at work, all passes together rest so many times as long as they work.
   private static let restFactor = 12.0
+  private static let batchRowsMax = 500
 
-  init(_ upkeep: Upkeep, keyColumnCount: Int) {
-    self.upkeep = upkeep
-    // A look-up tries all combinations of the values of the key's columns.
-    batchRowsMax = [500, 50, 15, 8][min(keyColumnCount, 4) - 1]
-  }
+  init(_ upkeep: Upkeep) { self.upkeep = upkeep }
 
   var seconds: Double { Double(upkeep.node.runtime.clock.monotonicNanoseconds()) / 1e9 }
 
@@ -37,7 +33,7 @@ struct Pace {
   mutating func note(batchSeconds: Double) {
     fastestSeconds = min(fastestSeconds, batchSeconds)
     let isShort = batchSeconds < 0.1 + 3 * fastestSeconds
-    batchRows = isShort ? min(batchRows * 2, batchRowsMax) : max(batchRows / 2, 1)
+    batchRows = isShort ? min(batchRows * 2, Self.batchRowsMax) : max(batchRows / 2, 1)
   }
 
   mutating func rest() async {

@@ -25,12 +25,12 @@ package final class CommonRows: Sendable {
     self.owner = owner
   }
 
-  package subscript(table: CommonTable) -> KeptRows? {
+  package subscript(table: KeptTable) -> KeptRows? {
     get { rows.withLock { $0[ObjectIdentifier(table)] } ?? around?[table] }
     set { rows.withLock { $0[ObjectIdentifier(table)] = newValue } }
   }
 
-  subscript(onDemand table: CommonTable) -> OnDemandRows? {
+  subscript(onDemand table: KeptTable) -> OnDemandRows? {
     get { onDemand.withLock { $0[ObjectIdentifier(table)] } ?? around?[onDemand: table] }
     set { onDemand.withLock { $0[ObjectIdentifier(table)] = newValue } }
   }
@@ -51,13 +51,13 @@ package final class CommonRows: Sendable {
 }
 
 extension Executor {
-  func open(_ table: CommonTable, _ demand: Demand) async throws(SQLError) -> any Operator {
+  func open(_ table: KeptTable, _ demand: Demand) async throws(SQLError) -> any Operator {
     if let rows = commonRows[table] { return rows.reader }
     if let known = commonRows[onDemand: table] { return known.reader(self, demand) }
     let owner = table.isCorrelated ? commonRows : commonRows.outermost
     switch table.rows {
     case .query(let plan):
-      let mayStopEarly = demand.expected != nil && writing == nil && plan.tree?.root.onlyReads == true
+      let mayStopEarly = demand.expected != nil && writing == nil && plan.tree.onlyReads
       if table.mayBeEndless || mayStopEarly && !table.name.isEmpty {
         let rows = OnDemandRows(of: plan, named: table.name, owner: owner, limits)
         owner[onDemand: table] = rows
@@ -66,14 +66,13 @@ extension Executor {
       let rows = try await open(plan).kept(by: table.name.isEmpty ? "A join" : "WITH \(table.name)", limits)
       owner[table] = rows
       return rows.reader
-    case .recursion: throw SQLError(.internalError, "a recursion without a plan")
     case .working: throw SQLError(.internalError, "the rows of a recursion's last step are missing")
     case .change: return try writingStatement.rows(of: table)
     }
   }
 
   /// Computes all rows of a table of WITH now, before the statement changes what they come from.
-  package func complete(_ table: CommonTable) async throws(SQLError) {
+  package func complete(_ table: KeptTable) async throws(SQLError) {
     let cursor = try await open(table, .all)
     if table.mayBeEndless { while try await cursor.nextRows() != nil {} }
   }

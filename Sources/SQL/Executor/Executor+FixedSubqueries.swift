@@ -12,9 +12,9 @@ extension Executor {
   ///
   /// PostgreSQL runs one when a row first asks for its value. Where an earlier run would show, by an effect or an error, it is left to
   /// the rows.
-  func results(of subqueries: [SubqueryPlan]) async throws(SQLError) -> [Expression?] {
+  func results(of subqueries: [PhysicalSubquery]) async throws(SQLError) -> [Expression?] {
     // What they read, and what the statement around them reads or searches, is of one time.
-    if subqueries.readTables { try await transaction?.takeSnapshot() }
+    if subqueries.readTables() { try await transaction?.takeSnapshot() }
     var results: [Expression?] = []
     for given in subqueries {
       // It may read the values of subqueries that stand before it.
@@ -22,7 +22,8 @@ extension Executor {
       // A policy below it may read a setting that the statement changes.
       let readsSession = !subquery.isCall && [subquery].containsCall(where: \.isOrdered)
       let waits =
-        subquery.hasEffects || subquery.query.hasOrderedCalls || readsSession || subquery.isCall && !settings.optimizes
+        subquery.hasEffects || subquery.query.bound.hasOrderedCalls || readsSession
+        || subquery.isCall && !settings.optimizes
       do throws(SQLError) {
         results.append(subquery.isPruned || waits && !subquery.runsFirst ? nil : try await result(of: subquery))
       } catch {
@@ -36,16 +37,16 @@ extension Executor {
   }
 
   /// The same execution with the `fixedValues` of a change as parameters.
-  func withFixedValues(of plan: ChangePlan) async throws(SQLError) -> Executor {
+  func withFixedValues(of plan: PhysicalChange) async throws(SQLError) -> Executor {
     var own = self
     for (number, parameter) in plan.fixedValues {
       let subquery = plan.subqueries[number]
-      if subquery.query.readsTable { try await transaction?.takeSnapshot() }
+      if subquery.query.bound.readsTable { try await transaction?.takeSnapshot() }
       var parameters = own.evaluation.withParameters(atLeast: parameter + 1).parameters
       do throws(SQLError) {
         parameters[parameter] = try await AppliedSubquery(subquery, at: 0, own) { $0 }.value(for: [])
       } catch {
-        guard subquery.query.tree?.root.onlyReads == true, mayDefer(error) else { throw error }
+        guard !subquery.isCall, subquery.query.tree.onlyReads, mayDefer(error) else { throw error }
         own.evaluation = own.evaluation.raising(error, for: parameter)
       }
       own = own.with(parameters: parameters)
@@ -67,7 +68,7 @@ extension Executor {
     return present
   }
 
-  private func result(of subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
+  private func result(of subquery: PhysicalSubquery) async throws(SQLError) -> Expression? {
     if !subquery.runsFirst {
       if !subquery.isCorrelated, subquery.guards.contains(where: { $0.foldConstants(evaluation).isNeverTrue }) {
         return .constant(subquery.skippedValue, subquery.type)

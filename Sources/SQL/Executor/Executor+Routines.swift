@@ -18,7 +18,7 @@ extension Executor {
   package func row(of plan: SelectPlan, computingOn loop: any Loop) async throws(SQLError) -> Row {
     var results: [Expression?] = []
     for subquery in plan.subqueries {
-      let applied = subquery.mappingInputs { $0.putting(results) }
+      let applied = subquery.asCall.mappingInputs { $0.putting(results) }
       let value = try await loop.compute(unless: applied.inputs.allSatisfy(\.isCheap)) { () throws(SQLError) in
         try await AppliedSubquery(applied, at: 0, self) { $0 }.value(for: [])
       }
@@ -39,7 +39,7 @@ extension Executor {
   }
 
   /// The value of a call that is the same for all rows; nil where each row has to ask for it.
-  func result(ofCall subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
+  func result(ofCall subquery: PhysicalSubquery) async throws(SQLError) -> Expression? {
     guard !subquery.isOrderedCall, subquery.outer.allSatisfy({ !$0.value.readsColumns && !$0.value.isVolatile }),
       !subquery.guards.contains(where: { $0.hasPlaceholder() })
     else { return nil }

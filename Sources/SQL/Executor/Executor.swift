@@ -157,12 +157,7 @@ package struct Executor: Sendable {
   // MARK: - Queries
 
   /// The rows of a planned query, at the gateway.
-  package func open(_ query: SelectPlan) async throws(SQLError) -> any Operator { try await open(query, .all) }
-
-  func open(_ query: SelectPlan, _ demand: Demand) async throws(SQLError) -> any Operator {
-    guard let tree = query.tree else { throw SQLError(.internalError, "a query without a plan") }
-    return try await open(tree, demand)
-  }
+  package func open(_ query: PhysicalQuery) async throws(SQLError) -> any Operator { try await open(query.tree, .all) }
 
   func open(_ tree: QueryTree, _ demand: Demand) async throws(SQLError) -> any Operator {
     if tree.beginsWithSnapshot { try await transaction?.takeSnapshot() }
@@ -204,7 +199,7 @@ package struct Executor: Sendable {
 
   /// A serializable statement also relies on which partitions its tables have, even if it reads none of them. A read of no key
   /// tells its transaction so.
-  package func notePartitions(readBy plan: StatementPlan) async throws(SQLError) {
+  package func notePartitions(readBy plan: PhysicalStatement) async throws(SQLError) {
     guard let transaction, transaction.options.isolation == .serializable, !transaction.options.isReadOnly else {
       return
     }

@@ -64,11 +64,15 @@ struct NearestRows {
     _ context: EvaluationContext
   ) async throws(SQLError) -> [Row]? {
     let executor = try run.executor(context)
-    if let needed, executor.transaction != nil, (try? executor.requireReadable(search.index)) != nil,
-      var rows = try await NearestRows(search, types, needed: needed, restricted, run, executor),
-      let first = try await rows.run()
-    {
-      return first
+    if let needed, executor.transaction != nil, (try? executor.requireReadable(search.index)) != nil {
+      if let similar = SimilarRows(search, executor) {
+        return try await similar.first(needed, through: restricted, run)
+      }
+      if var rows = try await NearestRows(search, types, needed: needed, restricted, run, executor),
+        let first = try await rows.run()
+      {
+        return first
+      }
     }
     // Vectors are long, so even a short scan of them is too much for the session's loop.
     await executor.budget?.leaveLoop()

@@ -8,7 +8,7 @@ import Values
 final class OnDemandRows: @unchecked Sendable {
   // `@unchecked`: it belongs to one statement, whose operators run one at a time.
 
-  private let query: SelectPlan
+  private let query: PhysicalQuery
   private weak let owner: CommonRows?
   private let all: GrowingRows
   private var source: (any Operator)?
@@ -16,7 +16,7 @@ final class OnDemandRows: @unchecked Sendable {
   private var failure: SQLError?
 
   /// - Parameter owner: keeps these rows.
-  init(of query: SelectPlan, named name: String, owner: CommonRows, _ limits: ExecutionLimits) {
+  init(of query: PhysicalQuery, named name: String, owner: CommonRows, _ limits: ExecutionLimits) {
     self.query = query
     self.owner = owner
     all = GrowingRows("WITH \(name)", limits)
@@ -40,7 +40,7 @@ final class OnDemandRows: @unchecked Sendable {
       if source == nil {
         var executor = around
         executor.commonRows = CommonRows(ownedBy: owner)
-        source = try await executor.open(query, demand.unbounded)
+        source = try await executor.open(query.tree, demand.unbounded)
       }
       guard let rows = try await source?.nextRows() else {
         source = ListedRows([])

@@ -6,7 +6,7 @@ import Values
 /// consensus.
 package final class QueryDriver: @unchecked Sendable {
   // `@unchecked`: each fetch has ended before the following one begins.
-  private let query: SelectPlan
+  private let query: PhysicalQuery
   private let executor: Executor
   private let thread: any Loop
   private let demand: Demand
@@ -19,7 +19,7 @@ package final class QueryDriver: @unchecked Sendable {
   /// - Parameter loop: set for a query that begins there, which spares it two thread switches for each read. It goes on on the thread
   ///   if it turns out to be long (`RowBudget`).
   package init(
-    _ query: SelectPlan, _ executor: Executor, on thread: any Loop, beginningOn loop: (any Loop)? = nil,
+    _ query: PhysicalQuery, _ executor: Executor, on thread: any Loop, beginningOn loop: (any Loop)? = nil,
     mayStopEarly: Bool = false
   ) {
     demand = Demand(expected: mayStopEarly ? Self.firstRowCount : nil)
@@ -42,7 +42,7 @@ package final class QueryDriver: @unchecked Sendable {
 
   /// A short query yields all its rows at once.
   private func advance() async throws(SQLError) -> [Row]? {
-    if root == nil { root = try await executor.open(query, demand) }
+    if root == nil { root = try await executor.open(query.tree, demand) }
     var all: [Row] = []
     while let rows = try await root?.nextRows() {
       if all.isEmpty { all = rows } else { all += rows }

@@ -10,7 +10,7 @@ import Values
 final class AppliedSubquery {
   /// The column that its value becomes.
   let place: Int
-  private let plan: SubqueryPlan
+  private let plan: PhysicalSubquery
   private let executor: Executor
   private let parameters: [CompiledExpression]
   private let premises: [CompiledExpression]
@@ -26,7 +26,7 @@ final class AppliedSubquery {
   private let memory: MemoryShare
 
   /// - Parameter settle: brings what its parameters read to the places of the row.
-  init(_ plan: SubqueryPlan, at place: Int, _ executor: Executor, _ settle: (Expression) -> Expression) {
+  init(_ plan: PhysicalSubquery, at place: Int, _ executor: Executor, _ settle: (Expression) -> Expression) {
     let plan = plan.mappingInputs { settle($0.foldConstants(executor.evaluation)) }
     isVolatile = plan.isVolatile
     self.plan = plan
@@ -165,7 +165,7 @@ extension Expression {
 
 extension Executor {
   /// Runs a subquery for one row of the query around it.
-  fileprivate func run(_ subquery: SubqueryPlan, with values: [Datum]) async throws(SQLError) -> SubqueryResult {
+  fileprivate func run(_ subquery: PhysicalSubquery, with values: [Datum]) async throws(SQLError) -> SubqueryResult {
     var copy = self
     if subquery.isCorrelated {
       var parameters = evaluation.parameters
@@ -177,11 +177,11 @@ extension Executor {
       guard let calls else { throw SQLError(.internalError, "a function of the session without one") }
       return .value(try await calls.value(of: source, copy.evaluation))
     }
-    let query = subquery.query
+    let query = subquery.query.bound
     if case .scalar = subquery.kind, query.isRowOfValues, query.subqueries.isEmpty {
       return .value(try query.shape.projection[0].evaluate(row: [], copy.evaluation))
     }
-    let cursor = try await copy.open(query)
+    let cursor = try await copy.open(subquery.query)
     switch subquery.kind {
     case .exists: return .value(.bool(try await cursor.nextRows() != nil))
     case .scalar: return .value(try await cursor.onlyRow()?[0] ?? .null)

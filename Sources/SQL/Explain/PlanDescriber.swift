@@ -30,7 +30,7 @@ package struct PlanDescriber {
   }
 
   /// - Parameter tablets: of a query that a leader may run.
-  package func describe(_ plan: StatementPlan, at place: Place, among tablets: TreePlace?) -> ExplainNode {
+  package func describe(_ plan: PhysicalStatement, at place: Place, among tablets: TreePlace?) -> ExplainNode {
     let isAtGateway = if case .gateway = place { true } else { false }
     let scans = ScanDescriber(executor: executor, isVerbose: isVerbose, isGeneric: isGeneric)
     let trees = TreeDescriber(scans, isAtGateway: isAtGateway)
@@ -43,7 +43,7 @@ package struct PlanDescriber {
       root.details.append(.init(name: "Regions", value: .list(names)))
     }
     let relations = Set(
-      plan.body.queries.flatMap { $0.tree?.root.nodes ?? [] }.compactMap(\.scan).flatMap { scan in
+      plan.body.queries.flatMap { $0.tree.root.nodes }.compactMap(\.scan).flatMap { scan in
         scan.access.searches.map(\.relation.id) + [scan.access.relation.id]
       })
     let others = tablets?.readsSeveralTablets == true && relations.count > 1 ? ", if its node leads the others" : ""

@@ -38,7 +38,7 @@ struct Regions {
 
   /// The regions that a statement may wait for, apart from its triggers and functions.
   /// - Parameter read: the tablets of its scans.
-  func names(askedBy plan: StatementPlan, reading read: Set<TabletID>, _ scans: ScanDescriber) -> [String] {
+  func names(askedBy plan: PhysicalStatement, reading read: Set<TabletID>, _ scans: ScanDescriber) -> [String] {
     var reach = Reach(read: read)
     if plan.writes, !plan.body.subqueries.isEmpty, !scans.isGeneric {
       // Its snapshot also covers the plans by which it tests a changed row again.
@@ -92,7 +92,7 @@ struct Regions {
     case update([Int])
     case delete
 
-    init?(_ action: ChangePlan.Action) {
+    init?(_ action: ChangeAction) {
       switch action {
       case .nothing: return nil
       case .insert: self = .insert
@@ -134,7 +134,7 @@ struct Regions {
   }
 
   /// The table, or the partitions that can get the rows.
-  private func targets(of insert: InsertPlan, _ scans: ScanDescriber) -> [TableDescriptor] {
+  private func targets(of insert: PhysicalInsert, _ scans: ScanDescriber) -> [TableDescriptor] {
     guard case .values(let rows) = insert.source else { return leaves(of: insert.table) }
     let positions = catalog.allPartitionKeyPositions(of: insert.table)
     var numbers: Set<Int16> = []

@@ -34,7 +34,7 @@ final class TreeDescriber {
 
   // MARK: Statements
 
-  func describe(_ body: StatementPlan.Body) -> ExplainNode {
+  func describe(_ body: PhysicalStatement.Body) -> ExplainNode {
     switch body {
     case .select(let query): return describe(query)
     case .insert(let insert):
@@ -67,7 +67,7 @@ final class TreeDescriber {
     }
   }
 
-  private func describe(_ change: ChangePlan) -> ExplainNode {
+  private func describe(_ change: PhysicalChange) -> ExplainNode {
     let operation =
       switch change.command {
       case .update: "Update"
@@ -75,12 +75,13 @@ final class TreeDescriber {
       case .merge: "Merge"
       }
     let first = change.fixedValues.compactMap { number, parameter in
-      initPlan(parameter, change.subqueries[number].query.tree?.root, orCall: change.subqueries[number])
+      let subquery = change.subqueries[number]
+      return initPlan(parameter, subquery.isCall ? nil : subquery.query.tree.root, orCall: subquery)
     }
     var child: ExplainNode
     if let direct = change.direct {
       child = scans.describe(TableScan.Access(direct.rows, of: change.table), filter: direct.filter, isOrdered: false)
-      child.estimate = change.search.tree?.root.estimate ?? .unknown
+      child.estimate = change.search.tree.root.estimate
       child.estimate.rows = direct.rowCount
       child.width = ExplainNode.width(of: change.table.visibleColumns.map(\.type))
     } else {
@@ -92,19 +93,19 @@ final class TreeDescriber {
   }
 
   /// The subqueries that a write runs itself, apart from its search.
-  private func addSubPlans(of write: StatementPlan.Body, to node: inout ExplainNode) {
+  private func addSubPlans(of write: PhysicalStatement.Body, to node: inout ExplainNode) {
     var searched: Set<Int> = []
-    if case .change(let change) = write, change.direct == nil { searched = Set(change.search.subqueriesAsked) }
+    if case .change(let change) = write, change.direct == nil { searched = Set(change.search.bound.subqueriesAsked) }
     let columns = write.changedTable?.columns ?? []
     for (number, subquery) in write.subqueries.enumerated() where !subquery.isPruned && !searched.contains(number) {
-      guard let root = subquery.query.tree?.root else { continue }
+      if subquery.isCall { continue }
       for outer in subquery.outer {
         guard case .column(let place, _) = outer.value, place < columns.count, let table = write.changedTable else {
           continue
         }
         scans.parameterNames[outer.parameter] = "\(Deparser.quoted(table.name)).\(Deparser.quoted(columns[place].name))"
       }
-      _ = addSubPlan(root, to: &node)
+      _ = addSubPlan(subquery.query.tree.root, to: &node)
     }
   }
 
@@ -117,8 +118,8 @@ final class TreeDescriber {
     return node
   }
 
-  private func describe(_ query: SelectPlan) -> ExplainNode {
-    guard let root = query.tree?.root else { return ExplainNode("Result") }
+  private func describe(_ query: PhysicalQuery) -> ExplainNode {
+    let root = query.tree.root
     let around = (isQualified, limit)
     defer { (isQualified, limit) = around }
     isQualified = root.nodes.contains(where: \.isJoin)
@@ -127,11 +128,11 @@ final class TreeDescriber {
   }
 
   /// The plan of a table of WITH, where it is not shown yet.
-  func definition(of table: CommonTable) -> [ExplainNode] {
+  func definition(of table: KeptTable) -> [ExplainNode] {
     guard shownTables.insert(ObjectIdentifier(table)).inserted else { return [] }
     var node: ExplainNode
     switch table.rows {
-    case .working, .recursion: return []
+    case .working: return []
     case .query(let query): node = describe(query)
     case .change(let body): node = describe(body)
     }
@@ -186,7 +187,7 @@ final class TreeDescriber {
       var scan = node("System View Scan", on: "\(view.schema).\(view.name)", plan)
       scan.members.append(("Relation Name", view.name))
       return scan
-    case .common(let table): return describe(table, at: plan)
+    case .common(let table, let alias): return describe(table, as: alias, at: plan)
     case .recursion(let working, _):
       defer { name(plan.columns, working.columns.map { qualified($0.name, by: working.name) }) }
       return node("Recursive Union", plan)
@@ -235,6 +236,11 @@ final class TreeDescriber {
       var lookup = node("Hash", plan)
       lookup.details = [.init(name: "Hash Key", value: .list(keys.map { deparser.text($0.right) }))]
       return lookup
+    case .adaptive(let plainRuns):
+      // The second plan shows only where it has run.
+      var shown = scans.executor.counters?[plan.inputs[1]] == nil ? describe(plan.inputs[0]) : node("Append", plan)
+      shown.add("Hash Table After", "\(plainRuns) loops")
+      return shown
     case .limit(let own):
       let around = exchange(&limit, with: own)
       defer { limit = around }
@@ -275,13 +281,15 @@ final class TreeDescriber {
     (isQualified ? Deparser.quoted(relation) + "." : "") + Deparser.quoted(column)
   }
 
-  private func describe(_ table: CommonTable, at plan: PlanNode) -> ExplainNode {
-    if table.name.isEmpty, let root = table.queries.first?.tree?.root {
+  private func describe(_ table: KeptTable, as alias: String?, at plan: PlanNode) -> ExplainNode {
+    if table.name.isEmpty, let root = table.query?.tree.root {
       return ExplainNode("Materialize", over: describe(root)).standing(for: plan)
     }
     var scan = node(table.isWorking ? "WorkTable Scan" : "CTE Scan", on: Deparser.quoted(table.name), plan)
     scan.children = definition(of: table)
-    name(plan.columns, table.columns.map { qualified($0.name, by: table.name) })
+    scan.members += [("CTE Name", table.name), ("Alias", table.name)]
+    if let alias { scan.rename(to: alias) }
+    name(plan.columns, table.columns.map { qualified($0.name, by: alias ?? table.name) })
     return scan
   }
 
@@ -393,7 +401,7 @@ final class TreeDescriber {
 
   /// Names a parameter that is computed once.
   /// - Returns: nil for the call of a function, which shows in the expressions that read it.
-  private func initPlan(_ parameter: Int, _ given: PlanNode?, orCall call: SubqueryPlan? = nil) -> ExplainNode? {
+  private func initPlan(_ parameter: Int, _ given: PlanNode?, orCall call: PhysicalSubquery? = nil) -> ExplainNode? {
     var plan = given
     while case .project(nil, _)? = plan?.operation, call == nil { plan = plan?.inputs[0] }
     if case .call(let own)? = plan?.operation, call == nil { return initPlan(parameter, nil, orCall: own) }
@@ -411,7 +419,7 @@ final class TreeDescriber {
     return node
   }
 
-  private func text(of call: SubqueryPlan) -> String {
+  private func text(of call: PhysicalSubquery) -> String {
     let arguments = call.outer.map { deparser.text($0.value) }
     guard case .call(let source) = call.kind else { return "(SubPlan)" }
     if case .underSettings(let value, _) = source { return scans.deparser(verbatim: arguments).text(value) }

@@ -6,7 +6,7 @@ import Values
 
 /// A statement in which each query that the executor opens has its physical tree.
 package struct OptimizedStatement: Sendable {
-  package let plan: StatementPlan
+  package let plan: PhysicalStatement
   /// Set for a query that an event loop may begin.
   package let place: TreePlace?
   /// It serves only the executions in which all of these find their entries.
@@ -17,7 +17,7 @@ package struct OptimizedStatement: Sendable {
 final class Optimizer {
   let planning: Planning
   /// The tables of WITH, by the addresses of the bound ones, which stay alive with them.
-  private var tables: [ObjectIdentifier: (bound: CommonTable, planned: CommonTable)] = [:]
+  private var tables: [ObjectIdentifier: (bound: CommonTable, planned: KeptTable)] = [:]
   /// The scans of all trees, after the rules.
   private var scans: [Relation.Scan] = []
   /// Whether the order of a join or a limit depends on how many rows these yield.
@@ -25,21 +25,21 @@ final class Optimizer {
 
   init(_ planning: Planning) { self.planning = planning }
 
-  func optimized(_ statement: StatementPlan) -> OptimizedStatement {
+  func optimized(_ statement: BoundStatement) -> OptimizedStatement {
     let plan = planned(statement)
     for scan in scans { ScanProbes(scan: scan, comparesPlans: comparesPlans, planning: planning).add() }
     let nearLookups = planning.assumesNearRows ? planning.nearLookups : []
     let run = if case .explain(let explained) = plan.body { explained.statement } else { plan }
-    guard case .select(let query) = run.body, let root = query.tree?.root, !run.writes else {
+    guard case .select(let query) = run.body, !run.writes else {
       return OptimizedStatement(plan: plan, place: nil, nearLookups: nearLookups)
     }
     return OptimizedStatement(
-      plan: plan, place: Placement(planning: planning).place(of: root), nearLookups: nearLookups)
+      plan: plan, place: Placement(planning: planning).place(of: query.tree.root), nearLookups: nearLookups)
   }
 
-  private func planned(_ statement: StatementPlan) -> StatementPlan {
+  private func planned(_ statement: BoundStatement) -> PhysicalStatement {
     let changes = statement.changes.map(planned)
-    return StatementPlan(
+    return PhysicalStatement(
       body: planned(statement.body, onlyReads: !statement.writes && !statement.runsRoutines),
       parameterTypes: statement.parameterTypes,
       userParameterCount: statement.userParameterCount, slots: statement.slots, columns: statement.columns,
@@ -47,88 +47,116 @@ final class Optimizer {
       parameterDomains: statement.parameterDomains)
   }
 
-  private func planned(_ body: StatementPlan.Body, onlyReads: Bool = false) -> StatementPlan.Body {
+  private func planned(_ body: BoundStatement.Body, onlyReads: Bool = false) -> PhysicalStatement.Body {
     switch body {
     case .select(let query):
       let share = planning.context.isOfCursor ? planning.context.settings.cursorShare : 1
       return .select(planned(query, isStatement: onlyReads, share: share))
-    case .insert(var plan):
-      if case .query(let query, let sources) = plan.source { plan.source = .query(planned(query), sources) }
-      plan.subqueries = planned(plan.subqueries)
-      plan.checks = planned(plan.checks)
-      plan.returning = planned(plan.returning)
-      return .insert(plan)
-    case .change(let given):
-      var plan = given.withFixedValues(planning)
-      let order = ConditionOrder(planning, subqueries: plan.subqueries)
-      plan.conditions = plan.conditions.compactMap { .conjunction(order.sorted($0.conjuncts)) }
-      for condition in plan.conditions { plan.removeLaterGuards(among: condition.conjuncts) }
-      plan.search = planned(plan.search)
-      plan.subqueries = planned(plan.subqueries, where: given.equalities)
-      for place in plan.clauses.indices { plan.clauses[place].checks = planned(plan.clauses[place].checks) }
-      plan.returning = planned(plan.returning, where: given.equalitiesOfReturnedRows)
-      plan.direct = plan.direct.flatMap { planned($0, of: plan.table) }
-      for (number, _) in plan.fixedValues { plan.subqueries[number].isPruned = true }
-      return .change(plan)
-    case .routine(var plan):
-      if !plan.arguments.isRowOfValues { plan.arguments = planned(plan.arguments) }
-      return .routine(plan)
-    case .explain(var plan):
-      plan.statement = planned(plan.statement)
-      return .explain(plan)
-    case .utility: return body
+    case .insert(let plan): return .insert(planned(plan))
+    case .change(let plan): return .change(planned(plan))
+    case .routine(let plan):
+      return .routine(RoutinePlan(call: plan.call, arguments: planned(plan.arguments), yieldsFields: plan.yieldsFields))
+    case .explain(let plan): return .explain(plan.with(planned(plan.statement)))
+    case .utility(let syntax): return .utility(syntax)
     }
   }
 
-  private func planned(_ checks: [RowCheck]) -> [RowCheck] {
+  private func planned(_ bound: BoundInsert) -> PhysicalInsert {
+    let source: PhysicalInsert.Source =
+      switch bound.source {
+      case .values(let rows): .values(rows)
+      case .query(let query, let sources): .query(planned(query), sources)
+      }
+    var plan = PhysicalInsert(
+      table: bound.table, source: source, onConflict: bound.onConflict, arbiter: bound.arbiter,
+      subqueries: planned(bound.subqueries))
+    plan.checks = planned(bound.checks)
+    plan.updateMark = bound.updateMark
+    plan.returning = planned(bound.returning)
+    return plan
+  }
+
+  private func planned(_ given: BoundChange) -> PhysicalChange {
+    var bound = given.withFixedValues(planning)
+    let order = ConditionOrder(planning, subqueries: bound.subqueries)
+    bound.conditions = bound.conditions.compactMap { .conjunction(order.sorted($0.conjuncts)) }
+    for condition in bound.conditions { bound.removeLaterGuards(among: condition.conjuncts) }
+    var plan = PhysicalChange(
+      table: bound.table, command: bound.command, search: planned(bound.search), width: bound.width, clauses: [])
+    plan.isJoined = bound.isJoined
+    plan.conditions = bound.conditions
+    plan.foundColumns = bound.foundColumns
+    plan.fixedValues = bound.fixedValues
+    plan.subqueries = planned(bound.subqueries, where: given.equalities)
+    plan.clauses = bound.clauses.map { own in
+      var clause = PhysicalChange.Clause(own.action)
+      clause.isMatched = own.isMatched
+      clause.condition = own.condition
+      clause.checks = planned(own.checks)
+      return clause
+    }
+    plan.returning = planned(bound.returning, where: given.equalitiesOfReturnedRows)
+    plan.direct = bound.direct.flatMap { planned($0, of: bound.table) }
+    for (number, _) in plan.fixedValues { plan.subqueries[number].isPruned = true }
+    return plan
+  }
+
+  private func planned(_ checks: [BoundCheck]) -> [PhysicalCheck] {
     checks.map { RowCheck($0.subject, condition: $0.condition, subqueries: planned($0.subqueries), error: $0.error) }
   }
 
-  private func planned(_ returning: Returning?, where equalities: [Expression] = []) -> Returning? {
+  private func planned(_ returning: BoundReturning?, where equalities: [Expression] = []) -> PhysicalReturning? {
     returning.map { Returning($0.expressions, subqueries: planned($0.subqueries, where: equalities)) }
   }
 
   /// The subqueries of a write's own expressions, which run for one row after the other.
   /// - Parameter equalities: of columns with fixed values. The subqueries matter only for rows that meet them.
-  private func planned(_ subqueries: [SubqueryPlan], where equalities: [Expression] = []) -> [SubqueryPlan] {
+  private func planned(_ subqueries: [BoundSubquery], where equalities: [Expression] = []) -> [PhysicalSubquery] {
     subqueries.map { given in
-      guard !given.isCall else { return given }
-      var subquery = given
-      if case .exists = given.kind, given.query.limit == nil { subquery.query.limit = .constant(.int8(1), .int8) }
+      guard !given.isCall else { return given.asCall }
+      var query = given.query
+      if case .exists = given.kind, query.limit == nil { query.limit = .constant(.int8(1), .int8) }
       var outer: [Int: Expression] = [:]
       for own in given.outer where planning.context.optimizes && !given.isVolatile {
         if case .column(let id, _) = own.value { outer[own.parameter] = equalities.first { $0.fixedColumn == id } }
       }
-      subquery.query = planned(subquery.query, outer: outer)
-      return subquery
+      return given.with(planned(query, outer: outer))
     }
   }
 
-  private func planned(_ table: CommonTable) -> CommonTable {
+  private func planned(_ table: CommonTable) -> KeptTable {
     if let known = tables[ObjectIdentifier(table)] { return known.planned }
-    let rows: CommonTable.Rows
+    let rows: KeptTable.Rows
     switch table.rows {
-    case .working: return table
+    case .working: rows = .working
     case .query(let query): rows = .query(planned(query))
     case .change(let body): rows = .change(planned(body))
     case .recursion(let first, let next, let working, let isAll):
-      var query = SelectPlan(allOf: .common(table), [])
-      query.tree = recursion(.recursion(working: working, isAll: isAll), of: planned(first), planned(next))
-      rows = .query(query)
+      let tree = recursion(.recursion(working: planned(working), isAll: isAll), of: planned(first), planned(next))
+      rows = .query(PhysicalQuery(SelectPlan(allOf: .common(table), []), tree))
     }
-    let own = CommonTable(
-      name: table.name, columns: table.columns, rows: rows, isMaterialized: true, isCorrelated: table.isCorrelated)
+    let own = KeptTable(
+      name: table.name, columns: table.columns, rows: rows, isCorrelated: table.isCorrelated,
+      mayBeEndless: table.mayBeEndless)
     tables[ObjectIdentifier(table)] = (table, own)
     return own
   }
 
-  private func recursion(_ operation: PlanNode.Operation, of start: SelectPlan, _ term: SelectPlan) -> QueryTree? {
-    guard let first = start.tree?.root, let next = term.tree?.root else { return nil }
+  private func recursion(_ operation: PlanNode.Operation, of start: PhysicalQuery, _ term: PhysicalQuery) -> QueryTree {
+    let first = start.tree.root
+    let next = term.tree.root
     let estimate = first.estimate.streamed(
       adding: RowEstimator.recursionSteps * next.estimate.total,
       rows: first.estimate.rows + RowEstimator.recursionSteps * next.estimate.rows)
-    let root = PlanNode(operation, [first, next], columns: first.types.map { planning.newColumn($0) }, estimate)
-    return QueryTree(root, parameterCount: planning.parameterCount)
+    return tree(PlanNode(operation, [first, next], columns: first.types.map { planning.newColumn($0) }, estimate))
+  }
+
+  /// After a broken invariant, a tree that only raises an error.
+  private func tree(_ root: PlanNode) -> QueryTree {
+    guard planning.hasFailed else { return QueryTree(root, parameterCount: planning.parameterCount) }
+    let fields: [Datum] = [.text(SQLState.internalError.code), .text("a query without a plan"), .null, .null]
+    let error = Expression.call(.failure, fields.map { .constant($0, .text) }, .boolean)
+    return QueryTree(PlanNode(.values([[error]]), columns: root.columns), parameterCount: planning.parameterCount)
   }
 
   /// - Parameters:
@@ -137,21 +165,19 @@ final class Optimizer {
   ///   - outer: as for `CarriedPartitionKeys`.
   private func planned(
     _ query: SelectPlan, isStatement: Bool = false, share: Double = 1, outer: [Int: Expression] = [:]
-  ) -> SelectPlan {
+  ) -> PhysicalQuery {
     let rows = TreeBuilder(planning, planningTables: planned).build(query)
     var relation = Rules.apply(to: rows.relation, needing: rows.output.columnsUsed, planning)
     if !outer.isEmpty { relation = CarriedPartitionKeys(catalog: planning.catalog).apply(to: relation, outer: outer) }
     note(relation)
     let root = Search(planning, isOfStatement: isStatement).plan(
       relation, yielding: rows.output, Goal(columns: [], share: share))
-    var own = query
-    own.tree = planning.hasFailed ? nil : QueryTree(root, parameterCount: planning.parameterCount)
-    return own
+    return PhysicalQuery(query, tree(root))
   }
 
   /// Chooses the way to the rows that the tablets change themselves.
   /// - Returns: nil where the condition has a subquery that they cannot run, or needs the session's catalog.
-  private func planned(_ given: ChangePlan.Direct, of table: TableDescriptor) -> ChangePlan.Direct? {
+  private func planned(_ given: DirectChange, of table: TableDescriptor) -> DirectChange? {
     guard given.filter?.hasPlaceholder() != true,
       given.filter?.mayNeedCatalog != true
     else { return nil }
@@ -190,7 +216,7 @@ final class Optimizer {
   }
 }
 
-extension ChangePlan {
+extension BoundChange {
   /// The binder guards a call with the conjuncts that are written before it. One that is tested later must not run for the call's sake.
   fileprivate mutating func removeLaterGuards(among conjuncts: [Expression]) {
     for (place, conjunct) in conjuncts.enumerated() {
@@ -207,7 +233,7 @@ extension ChangePlan {
 
   /// The same change, in which the search, the tablets and each recheck of a row share one run of the subqueries of its conditions.
   /// Those with one value, and short lists, become parameters. So they can choose keys.
-  fileprivate func withFixedValues(_ planning: Planning) -> ChangePlan {
+  fileprivate func withFixedValues(_ planning: Planning) -> BoundChange {
     guard !subqueries.isEmpty else { return self }
     var plan = self
     var results = [Expression?](repeating: nil, count: subqueries.count)
@@ -249,9 +275,9 @@ extension ChangePlan {
   }
 }
 
-extension SubqueryPlan {
+extension BoundSubquery {
   /// `x = ANY (SELECT …)` as a subquery that yields an array, and the comparison with that array. Nil where the array may be long.
-  fileprivate var asArray: (subquery: SubqueryPlan, use: (Expression) -> Expression)? {
+  fileprivate var asArray: (subquery: BoundSubquery, use: (Expression) -> Expression)? {
     guard case .quantified(.call(let function, let operands, _), let isAll) = kind, operands.count == 2,
       Comparison(function) != nil,
       query.limit != nil || !query.readsTable, !query.isSingleRow, !operands[0].isVolatile,

@@ -21,7 +21,7 @@ struct Placement {
       switch node.operation {
       case .nearest: place.suitsLeader = false
       case .scan, .recursion: break
-      case .common(let table) where table.isWorking: break
+      case .common(let table, _) where table.isWorking: break
       case _ where !node.canTravel: return nil
       case .group(let grouping) where grouping.method == .columns: place.suitsLeader = false
       default: break

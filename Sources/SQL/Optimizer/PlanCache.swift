@@ -14,7 +14,7 @@ package struct PlanCache<Entry: AnyObject> {
 
   package init() {}
 
-  package func entry(for statement: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext)
+  package func entry(for statement: BoundStatement, _ evaluation: EvaluationContext, in context: PlanningContext)
     -> Entry?
   {
     let values = KnownValues(evaluation, of: statement, isGeneric: false)
@@ -50,11 +50,11 @@ package struct NewPlan: Sendable {
 
   /// - Parameter isGeneric: whether to plan without the values of the parameters.
   package init(
-    of bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext, isGeneric: Bool = false
+    of bound: BoundStatement, _ evaluation: EvaluationContext, in context: PlanningContext, isGeneric: Bool = false
   ) {
     let mode = context.settings.cacheMode
     let values = KnownValues(evaluation, of: bound, isGeneric: isGeneric || mode == .generic)
-    let parameterCount = max(bound.parameterTypes.count, bound.userParameterCount + bound.slots.count)
+    let parameterCount = bound.parameterCount
     let planning = Planning(context, values, parameterCount: parameterCount)
     statement = Optimizer(planning).optimized(bound)
     let second =
@@ -68,7 +68,10 @@ package struct NewPlan: Sendable {
   }
 }
 
-extension StatementPlan {
+extension BoundStatement {
+  /// Those of the user, and the slots.
+  var parameterCount: Int { max(parameterTypes.count, userParameterCount + slots.count) }
+
   /// Whether an event loop may plan it: it has few relations and short expressions.
   package var isQuickToPlan: Bool {
     var left = 16

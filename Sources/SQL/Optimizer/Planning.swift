@@ -29,6 +29,7 @@ package struct PlanningContext: Sendable {
 final class Planning {
   let context: PlanningContext
   let values: KnownValues
+  let joinSides = JoinSides()
   private(set) var parameterCount: Int
   /// By the ids of the columns.
   private(set) var facts: [ColumnFacts] = []
@@ -39,6 +40,8 @@ final class Planning {
   /// The scans that may find their rows in the gateway's region, and whether this plan relies on that (`NearPartitions`).
   private(set) var nearLookups: [NearLookup] = []
   let assumesNearRows: Bool
+  /// Set to record what the rules do.
+  var rewrites: [Rewrite]?
   private(set) var hasFailed = false
   /// Bounds the search. Once it is used up, the optimizer compares no more alternatives.
   private var effortLeft = 5_000

@@ -19,7 +19,7 @@ package final class HomeKey: Sendable {
   private static let rowsMax = 1_000.0
 
   /// Nil for a statement that changes many rows, or none.
-  package init?(_ plan: StatementPlan) {
+  package init?(_ plan: PhysicalStatement) {
     guard plan.changesRows, let changed = plan.parts.lazy.compactMap(\.changedTable).first else { return nil }
     var all: [Hint] = []
     for body in plan.parts {
@@ -33,7 +33,7 @@ package final class HomeKey: Sendable {
   }
 
   /// Nil where it has many rows.
-  private static func hints(of body: StatementPlan.Body) -> [Hint]? {
+  private static func hints(of body: PhysicalStatement.Body) -> [Hint]? {
     var hints: [Hint] = []
     var fixed: [(subquery: Int, parameter: Int)] = []
     if case .insert(let plan) = body { hints.append(Hint(relation: plan.table, prefix: plan.keyOfFirstRow)) }
@@ -47,11 +47,13 @@ package final class HomeKey: Sendable {
     var queries = body.queries
     var seen: Set<ObjectIdentifier> = []
     while let query = queries.popLast() {
-      for node in query.tree?.root.nodes ?? [] {
+      for node in query.tree.root.nodes {
         guard node.estimate.rows <= rowsMax else { return nil }
         if case .scan(let scan) = node.operation { hints.append(hint(of: scan.access)) }
-        if case .common(let table) = node.operation, seen.insert(ObjectIdentifier(table)).inserted {
-          queries += table.queries
+        if case .common(let table, _) = node.operation, let own = table.query,
+          seen.insert(ObjectIdentifier(table)).inserted
+        {
+          queries.append(own)
         }
       }
     }
@@ -101,7 +103,7 @@ package final class HomeKey: Sendable {
   }
 }
 
-extension InsertPlan {
+extension PhysicalInsert {
   /// As far as expressions give it.
   fileprivate var keyOfFirstRow: [Expression] {
     var output: [Expression] = []
@@ -110,8 +112,8 @@ extension InsertPlan {
     case .values(let rows): sources = rows.first ?? []
     case .query(let query, let own):
       sources = own
-      if case .plain(let projection) = query.shape {
-        output = projection.map { $0.guessing(query.subqueries.map(\.guess)) }
+      if case .plain(let projection) = query.bound.shape {
+        output = projection.map { $0.guessing(query.bound.subqueries.map(\.guess)) }
       }
     }
     var values: [Expression] = []
@@ -127,10 +129,10 @@ extension InsertPlan {
 extension SubqueryPlan {
   /// Its likely value, where it reads no table: tenants often come from `current_setting`.
   fileprivate var guess: Expression? {
-    switch (kind, query.source, query.shape) {
+    switch (kind, query.bound.source, query.bound.shape) {
     case (.call(.currentSetting), _, _):
       outer.first.flatMap { name in Expression.settingReaders.first.map { .call($0, [name.value], type) } }
-    case (.scalar, .nothing, .plain(let values)): values.first?.guessing(query.subqueries.map(\.guess))
+    case (.scalar, .nothing, .plain(let values)): values.first?.guessing(query.bound.subqueries.map(\.guess))
     default: nil
     }
   }

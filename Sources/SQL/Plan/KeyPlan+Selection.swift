@@ -41,6 +41,8 @@ extension KeyPlan {
       return range.isEmpty ? nil : .ranges([range])
     }
 
+    if candidates.count(where: { $0.addresses != nil }) > 1 { return try selection(ofAddressesIn: table, context) }
+
     var prefixes: [[Datum]] = [[]]
     var spanCount = 1
     for (index, candidate) in candidates.enumerated() {
@@ -88,6 +90,33 @@ extension KeyPlan {
       ranges += own.filter { !$0.isEmpty }
     }
     return ranges.isEmpty ? nil : .ranges(Self.sortedUnique(ranges))
+  }
+
+  /// The columns of one `ctid` belong together, so each address has keys of its own.
+  private func selection(ofAddressesIn table: TableDescriptor, _ context: EvaluationContext) throws(SQLError)
+    -> KeySelection?
+  {
+    guard let addresses = candidates.lazy.compactMap(\.addresses).first,
+      case .array(let list) = try addresses.evaluate(row: [], context)
+    else { return nil }
+    let places = candidates.indices.filter { candidates[$0].addresses?.isSame(as: addresses) == true }
+    var keys = self
+    var points: [[UInt8]] = []
+    var ranges: [KeyRange] = []
+    for address in list.elements {
+      for place in places {
+        guard case .elements(.call(let function, var arguments, let type)) = candidates[place] else { continue }
+        arguments[0] = .constant(address, .text)
+        keys.candidates[place] = .values([.call(function, arguments, SQLType(type.kind.element ?? type.kind))])
+      }
+      switch try keys.selection(in: table, context) {
+      case .points(let own): points += own
+      case .ranges(let own): ranges += own
+      case nil: break
+      }
+    }
+    if !ranges.isEmpty { return .ranges((ranges + points.compactMap { KeyRange(prefix: $0) }).merged) }
+    return points.isEmpty ? nil : .points(Self.sortedUnique(points, sharedCount: table.sharedKeyByteCount))
   }
 
   /// The keys that tie with a row bound in their first columns, and lie on its wrong side in the next one.

@@ -44,6 +44,10 @@ package struct KeyPlan: Sendable {
     package var isSpan: Bool { if case .span = self { true } else { false } }
     /// Whether an execution may find more of them than keys are worth.
     package var isOpen: Bool { if case .values = self { false } else { !isNull } }
+    /// Of the values that one column has in an array of `ctid`s: that array.
+    package var addresses: Expression? {
+      if case .elements(.call(.keyOfAddress, let arguments, _)) = self { arguments[0] } else { nil }
+    }
   }
 
   package static let whole = KeyPlan(candidates: [], lower: [], upper: [], isPoints: false)

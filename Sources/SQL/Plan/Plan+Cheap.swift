@@ -1,7 +1,7 @@
 import Expressions
 import Schema
 
-extension StatementPlan {
+extension PhysicalStatement {
   /// Whether the session's loop may compute what the gateway computes of a planned statement: it has one table, and cheap expressions.
   package func isCheap(in catalog: CatalogSnapshot) -> Bool {
     guard changes.isEmpty, body.returning?.subqueries.isEmpty != false else { return false }
@@ -35,7 +35,7 @@ extension StatementPlan {
       if let direct = plan.direct {
         budget.charge(direct.rows, direct.filter)
       } else {
-        guard let scan = plan.search.tree?.root.scan else { return false }
+        guard let scan = plan.search.tree.root.scan else { return false }
         budget.charge(scan.access.rows, scan.filter)
       }
       if plan.direct == nil, plan.command == .update { budget.charge(checksOf: plan.table) }
@@ -60,9 +60,9 @@ extension CostBudget {
 
   /// A query is cheap if it reads or locks rows by their whole keys, or locks the first few in the order of a table or an index, as
   /// the worker of a queue does.
-  fileprivate mutating func charge(fewRowsOf tree: QueryTree?) {
-    let locked = tree?.lockedScan
-    guard let scan = locked?.scan.scan ?? tree?.root.scan, case .rows = scan.output, locked?.scan.sort.isEmpty != false
+  fileprivate mutating func charge(fewRowsOf tree: QueryTree) {
+    let locked = tree.lockedScan
+    guard let scan = locked?.scan.scan ?? tree.root.scan, case .rows = scan.output, locked?.scan.sort.isEmpty != false
     else { return exhaust() }
     var limit = locked?.limit?.offset == nil ? locked?.limit?.limit : nil
     if case .cast(let written, _, _)? = limit { limit = written }
@@ -74,9 +74,9 @@ extension CostBudget {
     }
   }
 
-  fileprivate mutating func charge(_ subqueries: [SubqueryPlan]) {
+  fileprivate mutating func charge(_ subqueries: [PhysicalSubquery]) {
     for subquery in subqueries {
-      guard !subquery.isCorrelated, subquery.query.tree?.lockedScan != nil else { return exhaust() }
+      guard !subquery.isCorrelated, subquery.query.tree.lockedScan != nil else { return exhaust() }
       charge(subquery.inputs)
       charge(fewRowsOf: subquery.query.tree)
     }

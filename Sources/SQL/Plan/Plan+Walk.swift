@@ -3,32 +3,79 @@ import Schema
 import Values
 
 extension SelectPlan {
-  /// Whether any expression of the query, or of a query below it, satisfies a condition.
-  package func contains(where test: (Expression) -> Bool) -> Bool {
-    ownExpressions.contains { $0.contains(where: test) } || source.contains(where: test)
-      || subqueries.contains { subquery in
-        subquery.inputs.contains { $0.contains(where: test) }
-          || subquery.query.contains(where: test)
+  /// Whether it, or a query below it, passes a test. A table of WITH is tested once, however many places read it.
+  package func containsQuery(where test: (SelectPlan) -> Bool) -> Bool {
+    var seen: Set<ObjectIdentifier> = []
+    func visit(_ query: SelectPlan) -> Bool {
+      query.containsQuery(where: test) {
+        seen.insert(ObjectIdentifier($0)).inserted && $0.queries.contains(where: visit)
       }
+    }
+    return visit(self)
+  }
+
+  /// - Parameter ofTable: the answer for a table of WITH.
+  private func containsQuery(where test: (SelectPlan) -> Bool, ofTable: (CommonTable) -> Bool) -> Bool {
+    func visit(_ query: SelectPlan) -> Bool { query.containsQuery(where: test, ofTable: ofTable) }
+    if test(self) { return true }
+    let isInSource =
+      if case .common(let table) = source { ofTable(table) } else { source.queries.contains(where: visit) }
+    return isInSource || subqueries.contains { visit($0.query) }
+  }
+
+  /// Itself, and the queries below it.
+  package var allQueries: [SelectPlan] {
+    var all: [SelectPlan] = []
+    _ = containsQuery { query in
+      all.append(query)
+      return false
+    }
+    return all
+  }
+
+  /// The tables that it and the queries below it name.
+  package var tables: [TableDescriptor] {
+    allQueries.compactMap { if case .table(let table) = $0.source { table } else { nil } }
   }
 
   /// Whether it reads this table of WITH, itself or by a query below it.
   package func reads(_ table: CommonTable) -> Bool {
-    if case .common(let own) = source, own === table { return true }
-    return inner.contains { $0.reads(table) }
+    containsQuery { if case .common(let own) = $0.source { own === table } else { false } }
   }
 
+  package var readsTable: Bool { containsQuery(where: \.source.isTable, ofTable: \.traits.readsTable) }
+
   /// Whether it may yield other rows when it runs again on the same data.
-  package var isVolatile: Bool { contains(where: \.isVolatile) || hasOrderedCalls }
+  package var isVolatile: Bool {
+    containsQuery(
+      where: { $0.hasVolatileExpression || $0.subqueries.contains(where: \.isOrderedCall) },
+      ofTable: \.traits.isVolatile)
+  }
 
   package var hasOrderedCalls: Bool {
-    subqueries.contains(where: \.isOrderedCall) || inner.contains(where: \.hasOrderedCalls)
+    containsQuery(where: { $0.subqueries.contains(where: \.isOrderedCall) }, ofTable: \.traits.hasOrderedCalls)
   }
 
   /// Whether it calls a function of the session that may change something.
   package var callsVolatile: Bool {
-    subqueries.contains { if case .call(let source) = $0.kind { source.isVolatile } else { false } }
-      || inner.contains(where: \.callsVolatile)
+    containsQuery(where: { $0.subqueries.contains { $0.isCall && $0.hasEffects } }, ofTable: \.traits.callsVolatile)
+  }
+
+  /// The locks that it takes, or that a query below it takes.
+  package var innermostLocking: RowLocking? {
+    var found: RowLocking?
+    _ = containsQuery { query in
+      found = query.locking ?? query.joinLocks.first?.locking
+      return found != nil
+    } ofTable: { table in
+      found = table.traits.locking
+      return found != nil
+    }
+    return found
+  }
+
+  private var hasVolatileExpression: Bool {
+    (ownExpressions + source.expressions + subqueries.flatMap(\.inputs)).contains(where: \.isVolatile)
   }
 
   package var ownExpressions: [Expression] {
@@ -55,27 +102,32 @@ extension RowSource {
     }
   }
 
-  fileprivate func contains(where test: (Expression) -> Bool) -> Bool {
+  /// What it computes itself, beside its queries.
+  fileprivate var expressions: [Expression] {
     switch self {
-    case .nothing, .view, .table: false
-    case .functions(let functions, _): functions.contains { $0.call.contains(where: test) }
-    case .values(let rows): rows.contains { $0.contains { $0.contains(where: test) } }
-    case .subquery(let query): query.contains(where: test)
-    case .joined(let tree): tree.contains(where: test)
-    case .setOperation(let operation): operation.branches.contains { $0.contains(where: test) }
-    case .common(let table): table.queries.contains { $0.contains(where: test) }
+    case .nothing, .view, .table, .subquery, .setOperation, .common: []
+    case .functions(let functions, _): functions.map(\.call)
+    case .values(let rows): Array(rows.joined())
+    case .joined(let tree): tree.conditions + tree.leaves.flatMap(\.lateral).map(\.value)
     }
   }
 }
 
-extension JoinTree {
-  fileprivate func contains(where test: (Expression) -> Bool) -> Bool {
-    switch self {
-    case .leaf(let leaf):
-      leaf.source.contains(where: test) || leaf.lateral.contains { $0.value.contains(where: test) }
-    case .join(let join):
-      join.conditions.contains { $0.contains(where: test) } || join.left.contains(where: test)
-        || join.right.contains(where: test)
+extension CommonTable {
+  /// What its readers ask of its queries. In a chain of tables, each would otherwise walk all the earlier ones.
+  struct Traits {
+    let readsTable: Bool
+    let isVolatile: Bool
+    let hasOrderedCalls: Bool
+    let callsVolatile: Bool
+    let locking: RowLocking?
+
+    init(of queries: [SelectPlan]) {
+      readsTable = queries.contains(where: \.readsTable)
+      isVolatile = queries.contains(where: \.isVolatile)
+      hasOrderedCalls = queries.contains(where: \.hasOrderedCalls)
+      callsVolatile = queries.contains(where: \.callsVolatile)
+      locking = queries.lazy.compactMap(\.innermostLocking).first
     }
   }
 }

@@ -8,14 +8,14 @@ import Values
 
 /// A statement as plain data over typed expressions. What an execution adds is the parameters' values.
 ///
-/// The binder makes it once for a text. The optimizer makes copies in which each query has its physical tree, and only these can run.
-package final class StatementPlan: Sendable {
+/// The binder makes a `BoundStatement` once for a text. The optimizer makes a `PhysicalStatement` of that, and only this can run.
+package final class StatementPlan<Query: QueryForm>: Sendable {
   package indirect enum Body: Sendable {
-    case select(SelectPlan)
-    case insert(InsertPlan)
-    case change(ChangePlan)
-    case explain(ExplainPlan)
-    case routine(RoutinePlan)
+    case select(Query)
+    case insert(InsertPlan<Query>)
+    case change(ChangePlan<Query>)
+    case explain(ExplainPlan<Query>)
+    case routine(RoutinePlan<Query>)
     /// What is not planned, but carried out from its syntax.
     case utility(StatementSyntax)
   }
@@ -30,7 +30,7 @@ package final class StatementPlan: Sendable {
   /// Whether another execution may use it.
   package let isReusable: Bool
   /// The tables of WITH that change data, and those that lock rows which the statement changes. Each runs once.
-  package let changes: [CommonTable]
+  package let changes: [Query.Table]
   /// Whether the session runs functions or triggers in the middle of it.
   package let runsRoutines: Bool
 
@@ -39,8 +39,13 @@ package final class StatementPlan: Sendable {
   package let rowAccess: RowAccess
   /// Whether it changes or locks rows.
   package let writes: Bool
+  /// Whether it is INSERT, UPDATE, DELETE or MERGE, or has one of these in WITH.
+  package let changesRows: Bool
   /// Whether its rows come of several reads that must be of one snapshot.
   package let readsInSteps: Bool
+  /// Whether an execution needs values from its session. The slots of outer columns are set by the query itself.
+  package let hasSessionSlots: Bool
+  package let explainsGenericPlan: Bool
   /// Whether each row has to be written before the next is computed, because a call could tell the difference.
   package let writesRowByRow: Bool
   /// For each parameter, whether it has its value before the statement runs.
@@ -49,7 +54,7 @@ package final class StatementPlan: Sendable {
 
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
-    isReusable: Bool, changes: [CommonTable] = [], runsRoutines: Bool = false, parameterDomains: [Int: TableID] = [:]
+    isReusable: Bool, changes: [Query.Table] = [], runsRoutines: Bool = false, parameterDomains: [Int: TableID] = [:]
   ) {
     self.parameterDomains = parameterDomains
     self.body = body
@@ -63,13 +68,27 @@ package final class StatementPlan: Sendable {
     let isOneStep = changes.isEmpty && body.returning?.subqueries.isEmpty != false && !runsRoutines
     rowAccess = isOneStep ? body.rowAccess : .several
     writes = !changes.isEmpty || body.writes
+    changesRows = body.changedTable != nil || !changes.isEmpty && body.source != nil
     readsInSteps = body.readsInSteps
+    hasSessionSlots = slots.contains { if case .outerColumn = $0 { false } else { true } }
+    explainsGenericPlan = if case .explain(let plan) = body { plan.isGeneric } else { false }
     parametersKnownAtStart =
       Array(repeating: true, count: userParameterCount)
       + slots.map { if case .outerColumn = $0 { false } else { true } }
     writesRowByRow = writes && Self.writesRowByRow(Self.parts(of: body, behind: changes), runsRoutines: runsRoutines)
   }
+}
 
+extension BoundStatement {
+  /// The types of the user's parameters as a client sees them: a domain has its own id.
+  package var shownParameterTypes: [SQLType] {
+    parameterTypes.prefix(userParameterCount).enumerated().map { index, type in
+      parameterDomains[index].map { SQLType(TypeKind($0.rawValue, type.representation)) } ?? type
+    }
+  }
+}
+
+extension PhysicalStatement {
   /// Keeps what the executor has made of the plan, for all its executions. That is always of one class, and must not keep the plan.
   package func program<Program: AnyObject & Sendable>(_ make: () -> Program) -> Program {
     if let known = compiled.withLock({ $0 }) { return unsafeDowncast(known, to: Program.self) }
@@ -77,16 +96,6 @@ package final class StatementPlan: Sendable {
     compiled.withLock { $0 = made }
     return made
   }
-
-  /// The types of the user's parameters as a client sees them: a domain has its own id.
-  package var shownParameterTypes: [SQLType] {
-    parameterTypes.prefix(userParameterCount).enumerated().map { index, type in
-      parameterDomains[index].map { SQLType(TypeKind($0.rawValue, type.representation)) } ?? type
-    }
-  }
-
-  /// Whether an execution needs values from its session. The slots of outer columns are set by the query itself.
-  package var hasSessionSlots: Bool { slots.contains { if case .outerColumn = $0 { false } else { true } } }
 }
 
 /// Rows of one relation of a query that are to be locked.
@@ -159,7 +168,7 @@ package struct SelectPlan: Sendable {
   /// Where it has several relations, whose rows are locked.
   package var joinLocks: [JoinLock] = []
   /// Queries inside of its expressions.
-  package var subqueries: [SubqueryPlan] = []
+  package var subqueries: [BoundSubquery] = []
   /// Window functions of its output, over the source's row or, where there are groups, over the group's.
   package var windows: [WindowCall] = []
   /// Functions of its output that yield rows, over the same row.
@@ -174,14 +183,12 @@ package struct SelectPlan: Sendable {
   package var securedTable: TableDescriptor?
   /// Whether the rows that OFFSET skips come, too: the query around it skips them.
   package var keepsSkippedRows = false
-  /// Set by the optimizer for each query that the executor opens.
-  package var tree: QueryTree?
 
   package init(
     source: RowSource, filter: Expression? = nil, shape: Shape, sort: [SortKey], isDistinct: Bool,
     limit: Expression? = nil, offset: Expression? = nil, hasTies: Bool = false, isSingleRow: Bool = false,
     visibleCount: Int, columns: [ResultColumn], locking: RowLocking? = nil,
-    joinLocks: [JoinLock] = [], subqueries: [SubqueryPlan] = [], windows: [WindowCall] = [], sets: [SetCall] = [],
+    joinLocks: [JoinLock] = [], subqueries: [BoundSubquery] = [], windows: [WindowCall] = [], sets: [SetCall] = [],
     distinctOn: [Int] = [], groupingSets: GroupingSets? = nil
   ) {
     self.source = source
@@ -211,10 +218,11 @@ package struct SelectPlan: Sendable {
   }
 }
 
-package struct ExplainPlan: Sendable {
-  package enum Format: Sendable { case text, json, yaml, xml }
-  package var statement: StatementPlan
-  package var format: Format
+package enum ExplainFormat: Sendable { case text, json, yaml, xml }
+
+package struct ExplainPlan<Query: QueryForm>: Sendable {
+  package var statement: StatementPlan<Query>
+  package var format: ExplainFormat
   package var isAnalyze: Bool
   package var isVerbose: Bool
   package var showsCosts: Bool
@@ -225,7 +233,8 @@ package struct ExplainPlan: Sendable {
   package var isGeneric = false
 
   package init(
-    statement: StatementPlan, format: Format, isAnalyze: Bool, isVerbose: Bool, showsCosts: Bool, showsTiming: Bool,
+    statement: StatementPlan<Query>, format: ExplainFormat, isAnalyze: Bool, isVerbose: Bool, showsCosts: Bool,
+    showsTiming: Bool,
     showsSummary: Bool, showsBuffers: Bool
   ) {
     self.statement = statement
@@ -236,6 +245,15 @@ package struct ExplainPlan: Sendable {
     self.showsTiming = showsTiming
     self.showsSummary = showsSummary
     self.showsBuffers = showsBuffers
+  }
+
+  /// The same options for another form of its statement.
+  package func with<Other>(_ other: StatementPlan<Other>) -> ExplainPlan<Other> {
+    var plan = ExplainPlan<Other>(
+      statement: other, format: format, isAnalyze: isAnalyze, isVerbose: isVerbose, showsCosts: showsCosts,
+      showsTiming: showsTiming, showsSummary: showsSummary, showsBuffers: showsBuffers)
+    plan.isGeneric = isGeneric
+    return plan
   }
 }
 
@@ -267,56 +285,43 @@ extension SelectPlan {
 
   /// The queries below this one: those that its rows come from, and those in its expressions.
   package var inner: [SelectPlan] { source.queries + subqueries.map(\.query) }
-
-  /// The locks that it takes, or that a query below it takes.
-  package var innermostLocking: RowLocking? {
-    locking ?? joinLocks.first?.locking ?? inner.lazy.compactMap(\.innermostLocking).first
-  }
-
-  package var readsTable: Bool { source.isTable || inner.contains(where: \.readsTable) }
-
-  package var rowAccess: StatementPlan.RowAccess {
-    innermostLocking != nil || readsInSteps ? .several : readsTable ? .single : .none
-  }
-
-  package var readsInSteps: Bool { tree?.readsInSteps ?? readsTable }
 }
 
-extension [SubqueryPlan] {
-  package var readTables: Bool { contains { $0.query.readsTable } }
+extension Array {
+  package func readTables<Query>() -> Bool where Element == SubqueryPlan<Query> {
+    contains { $0.query.bound.readsTable }
+  }
 }
 
-extension StatementPlan {
-  /// What a statement needs of the cluster's rows.
-  package enum RowAccess: Comparable {
-    case none
-    /// A single read, or a single mutation, which is a transaction of its own if nothing else belongs to it.
-    case single
-    /// A mutation of rows that it has to look for: READ COMMITTED, if it is a transaction of its own.
-    case search
-    /// Several steps that must see and do one thing, or locks that someone has to hold.
-    case several
-  }
+/// What a statement needs of the cluster's rows.
+package enum RowAccess: Comparable {
+  case none
+  /// A single read, or a single mutation, which is a transaction of its own if nothing else belongs to it.
+  case single
+  /// A mutation of rows that it has to look for: READ COMMITTED, if it is a transaction of its own.
+  case search
+  /// Several steps that must see and do one thing, or locks that someone has to hold.
+  case several
 }
 
 extension StatementPlan.Body {
   fileprivate var readsInSteps: Bool {
     guard case .select(let plan) = self else { return false }
-    return plan.innermostLocking != nil || plan.readsInSteps
+    return plan.bound.innermostLocking != nil || plan.readsInSteps
   }
 
-  fileprivate var rowAccess: StatementPlan.RowAccess {
+  fileprivate var rowAccess: RowAccess {
     switch self {
     case .select(let plan): return plan.rowAccess
     case .insert(let plan):
       switch plan.source {
       case _ where !plan.fitsLeader || plan.checks.contains { !$0.subqueries.isEmpty }:
         return .several
-      case _ where plan.subqueries.readTables || plan.subqueries.contains(where: \.isCorrelated): return .several
-      case .query(let query, _) where query.readsTable: return .several
+      case _ where plan.subqueries.readTables() || plan.subqueries.contains(where: \.isCorrelated): return .several
+      case .query(let query, _) where query.bound.readsTable: return .several
       default: return .single
       }
-    case .change(let plan): return plan.subqueries.readTables ? .several : plan.direct?.rows.access ?? .several
+    case .change(let plan): return plan.subqueries.readTables() ? .several : plan.direct?.rows.access ?? .several
     case .explain(let plan): return plan.isAnalyze ? plan.statement.rowAccess : .none
     // COPY, which is none without a table, asks for its transaction itself, as the statements of a function do.
     case .utility, .routine: return .none
@@ -327,7 +332,7 @@ extension StatementPlan.Body {
     switch self {
     case .insert, .change: true
     case .explain(let plan): plan.isAnalyze && plan.statement.writes
-    case .select(let plan): plan.innermostLocking != nil
+    case .select(let plan): plan.bound.innermostLocking != nil
     case .utility, .routine: false
     }
   }
@@ -335,14 +340,10 @@ extension StatementPlan.Body {
 
 extension RowChoice {
   /// What reads and writes of these rows need.
-  var access: StatementPlan.RowAccess {
+  var access: RowAccess {
     switch self {
     case .keys(let keys): keys.isPoints && !keys.hasSpan ? .single : .search
     case .index(let path): path.isOneRead ? .search : .several
     }
   }
-}
-
-extension StatementPlan {
-  package var explainsGenericPlan: Bool { if case .explain(let plan) = body { plan.isGeneric } else { false } }
 }

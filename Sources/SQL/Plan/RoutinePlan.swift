@@ -20,14 +20,14 @@ package struct RoutineCall: Sendable {
 }
 
 /// A statement that is one such call: `CALL p(…)`, `SELECT f(…)` or `SELECT * FROM f(…)`.
-package struct RoutinePlan: Sendable {
+package struct RoutinePlan<Query: QueryForm>: Sendable {
   package var call: RoutineCall
   /// Yields one row: the arguments.
-  package var arguments: SelectPlan
+  package var arguments: Query
   /// Whether each field of the result is a column.
   package var yieldsFields: Bool
 
-  package init(call: RoutineCall, arguments: SelectPlan, yieldsFields: Bool) {
+  package init(call: RoutineCall, arguments: Query, yieldsFields: Bool) {
     self.call = call
     self.arguments = arguments
     self.yieldsFields = yieldsFields

@@ -1,27 +1,27 @@
 import Expressions
 import Values
 
+package enum CheckedRow: Sendable {
+  /// A row that is to be inserted.
+  case proposed
+  /// A row that is to be updated or deleted.
+  case stored
+  /// The same row with its new values.
+  case updated
+  /// A proposed row that has met no conflict.
+  case inserted
+}
+
 /// A condition that each row of a write has to meet: of a policy, or of a view's `WITH CHECK OPTION`. The gateway tests it before
 /// it writes the row.
-package struct RowCheck: Sendable {
-  package enum Subject: Sendable {
-    /// A row that is to be inserted.
-    case proposed
-    /// A row that is to be updated or deleted.
-    case stored
-    /// The same row with its new values.
-    case updated
-    /// A proposed row that has met no conflict.
-    case inserted
-  }
-
-  package var subject: Subject
+package struct RowCheck<Query: QueryForm>: Sendable {
+  package var subject: CheckedRow
   /// Over the table's row. NULL fails.
   package var condition: Expression
-  package var subqueries: [SubqueryPlan]
+  package var subqueries: [SubqueryPlan<Query>]
   package var error: SQLError
 
-  package init(_ subject: Subject, condition: Expression, subqueries: [SubqueryPlan], error: SQLError) {
+  package init(_ subject: CheckedRow, condition: Expression, subqueries: [SubqueryPlan<Query>], error: SQLError) {
     self.subject = subject
     self.condition = condition
     self.subqueries = subqueries

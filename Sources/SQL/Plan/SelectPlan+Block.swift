@@ -30,9 +30,9 @@ extension SelectPlan {
   }
 }
 
-extension [SubqueryPlan] {
+extension Array {
   /// Those whose values the expressions read, and those that they ask themselves.
-  package func asked(by expressions: [Expression]) -> Set<Int> {
+  package func asked<Query>(by expressions: [Expression]) -> Set<Int> where Element == SubqueryPlan<Query> {
     var numbers = Set(expressions.flatMap(\.subqueriesUsed))
     for (number, subquery) in enumerated().reversed() where numbers.contains(number) {
       for input in subquery.inputs { numbers.formUnion(input.subqueriesUsed) }
@@ -41,12 +41,12 @@ extension [SubqueryPlan] {
   }
 
   /// What those of them read whose values the expressions need.
-  package func inputs(of expressions: [Expression]) -> [Expression] {
+  package func inputs<Query>(of expressions: [Expression]) -> [Expression] where Element == SubqueryPlan<Query> {
     asked(by: expressions).sorted().flatMap { self[$0].inputs }
   }
 
   /// With what is known of them in the place of their values.
-  package func putting(_ results: [Expression?]) -> [SubqueryPlan] {
+  package func putting<Query>(_ results: [Expression?]) -> Self where Element == SubqueryPlan<Query> {
     map { $0.mappingInputs { $0.putting(results) } }
   }
 }

@@ -6,7 +6,7 @@ import Syntax
 import Values
 
 /// A function whose value comes from the session or the cluster, not from its arguments alone: computed once, before the
-/// statement runs, and given to it like a parameter; or for each row (`SubqueryPlan.Kind.call`).
+/// statement runs, and given to it like a parameter; or for each row (`SubqueryKind.call`).
 package indirect enum SlotSource: Sendable {
   case nextValue(Expression)
   case currentValue(Expression)

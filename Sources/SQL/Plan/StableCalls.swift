@@ -10,12 +10,12 @@ package enum StableCalls: Sendable {
   /// The statement has to take its snapshot as it begins.
   case atAnyTime
 
-  package init(of plan: StatementPlan, in catalog: CatalogSnapshot) {
+  package init(of plan: BoundStatement, in catalog: CatalogSnapshot) {
     let calls = plan.runsRoutines ? plan.parts.map { Self(of: $0, in: catalog) } : []
     self = calls.allSatisfy { $0 == .never } ? .never : calls == [.beforeWaits] ? .beforeWaits : .atAnyTime
   }
 
-  private init(of part: StatementPlan.Body, in catalog: CatalogSnapshot) {
+  private init(of part: BoundStatement.Body, in catalog: CatalogSnapshot) {
     let triggers = part.changedTable.map { catalog.withPartitionTriggers($0).triggers } ?? []
     let defaults = part.newValues.flatMap(\.routines)
     if part.subqueries.containsCall(where: \.isStableRoutine)
@@ -52,7 +52,7 @@ extension CatalogSnapshot {
   }
 }
 
-extension StatementPlan {
+extension BoundStatement {
   /// Whether a `STABLE` function reads its snapshot before the first row. A statement sees what its volatile calls have waited for.
   package var beginsWithStableCalls: Bool {
     switch body {
@@ -62,7 +62,7 @@ extension StatementPlan {
   }
 }
 
-extension StatementPlan.Body {
+extension BoundStatement.Body {
   /// What it computes for the columns of the rows that it writes, defaults included.
   fileprivate var newValues: [Expression] {
     switch self {

@@ -2,23 +2,23 @@ import Expressions
 import Synchronization
 import Values
 
-/// A query inside of an expression. `Placeholder.subquery` names its value, by its place in the list of the query around it.
-package struct SubqueryPlan: Sendable {
-  package enum Kind: Sendable {
-    case exists
-    /// `ARRAY (SELECT …)`: the values of all rows.
-    case array
-    /// The value of its only row; NULL without one.
-    case scalar
-    /// Whether the comparison holds for any of its rows, or for all. It reads the outer query's row, and the subquery's
-    /// by `Placeholder.subqueryColumn`.
-    case quantified(Expression, isAll: Bool)
-    /// No query, but a function of the session; its arguments are the parameters.
-    case call(SlotSource)
-  }
+package enum SubqueryKind: Sendable {
+  case exists
+  /// `ARRAY (SELECT …)`: the values of all rows.
+  case array
+  /// The value of its only row; NULL without one.
+  case scalar
+  /// Whether the comparison holds for any of its rows, or for all. It reads the outer query's row, and the subquery's
+  /// by `Placeholder.subqueryColumn`.
+  case quantified(Expression, isAll: Bool)
+  /// No query, but a function of the session; its arguments are the parameters.
+  case call(SlotSource)
+}
 
-  package var kind: Kind
-  package var query: SelectPlan
+/// A query inside of an expression. `Placeholder.subquery` names its value, by its place in the list of the query around it.
+package struct SubqueryPlan<Query: QueryForm>: Sendable {
+  package var kind: SubqueryKind
+  package var query: Query
   /// What it reads of the row around it, as parameters; where that is nothing, it runs once.
   package var outer: [OuterValue]
   package var type: SQLType
@@ -38,7 +38,7 @@ package struct SubqueryPlan: Sendable {
   package var isOfPolicy = false
 
   package init(
-    kind: Kind, query: SelectPlan, outer: [OuterValue], type: SQLType, isOverGroups: Bool,
+    kind: SubqueryKind, query: Query, outer: [OuterValue], type: SQLType, isOverGroups: Bool,
     writing: [UInt8] = [], runsFirst: Bool = false, guards: [Expression] = [], isPruned: Bool = false
   ) {
     self.kind = kind
@@ -50,6 +50,16 @@ package struct SubqueryPlan: Sendable {
     self.runsFirst = runsFirst
     self.guards = guards
     self.isPruned = isPruned
+  }
+
+  /// The same with another form of its query.
+  package func with<Other>(_ other: Other) -> SubqueryPlan<Other> {
+    var copy = SubqueryPlan<Other>(
+      kind: kind, query: other, outer: outer, type: type, isOverGroups: isOverGroups, writing: writing,
+      runsFirst: runsFirst, guards: guards, isPruned: isPruned)
+    copy.isInPlace = isInPlace
+    copy.isOfPolicy = isOfPolicy
+    return copy
   }
 
   /// All that it computes over the row around it.
@@ -67,11 +77,13 @@ package struct SubqueryPlan: Sendable {
 
   /// Whether the same row may give another value the next time.
   package var isVolatile: Bool {
-    isOrderedCall || isCorrelated && query.isVolatile
+    isOrderedCall || isCorrelated && query.bound.isVolatile
   }
 
   /// Whether it shows if it has run: it calls a function that may change something.
-  package var hasEffects: Bool { if case .call(let source) = kind { source.isVolatile } else { query.callsVolatile } }
+  package var hasEffects: Bool {
+    if case .call(let source) = kind { source.isVolatile } else { query.bound.callsVolatile }
+  }
 
   /// Its value where it does not run.
   package var skippedValue: Datum { if case .exists = kind { .bool(false) } else { .null } }
@@ -110,7 +122,7 @@ package final class CommonTable: Sendable {
     /// The rows of the recursion's last step.
     case working
     /// What a statement that changes data returns. It runs as far as its rows are read, and to its end behind the statement.
-    case change(StatementPlan.Body)
+    case change(BoundStatement.Body)
   }
 
   package let name: String
@@ -120,6 +132,7 @@ package final class CommonTable: Sendable {
   package let isCorrelated: Bool
   /// Whether it is a recursion or reads one. Its rows are computed on demand then.
   package let mayBeEndless: Bool
+  let traits: Traits
   private let referenceCount = Atomic(0)
   private let isReadFirst = Atomic(false)
   private let isMaterialized: Bool?
@@ -130,6 +143,7 @@ package final class CommonTable: Sendable {
     self.columns = columns
     self.rows = rows
     self.isMaterialized = isMaterialized
+    traits = Traits(of: rows.queries)
     mayBeEndless =
       switch rows {
       case .query(let plan): plan.source.mayBeEndless
@@ -158,8 +172,12 @@ package final class CommonTable: Sendable {
     return isMaterialized ?? (references > 1) ? nil : plan
   }
 
-  package var queries: [SelectPlan] {
-    switch rows {
+  package var queries: [SelectPlan] { rows.queries }
+}
+
+extension CommonTable.Rows {
+  fileprivate var queries: [SelectPlan] {
+    switch self {
     case .query(let plan): [plan]
     case .recursion(let first, let next, _, _): [first, next]
     case .working, .change: []

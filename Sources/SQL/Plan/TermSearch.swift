@@ -86,6 +86,15 @@ package struct TermSearch: Sendable {
   }
 }
 
+extension IndexDescriptor {
+  /// The number of its key that has the trigrams of a value; nil where it has none.
+  package func trigramKey(for value: Expression) -> Int? {
+    zip(keys.dropFirst(leadingKeyCount), method?.keys ?? []).map { key, own in
+      own.terms == .trigrams && key.expression.withoutRecord.withoutRelabeling.isSame(as: value.withoutRelabeling)
+    }.firstIndex(of: true)
+  }
+}
+
 extension TermKind {
   /// Whether a value of one type has terms that compare with those of a key of the other.
   fileprivate func compares(_ key: TypeKind, with value: TypeKind) -> Bool {

@@ -14,7 +14,7 @@ extension StatementPlan {
       }
       if late.containsCall(where: \.isOrdered) { return true }
       func shows(_ call: SlotSource) -> Bool { !call.onlyDraws && (parts.count > 1 ? call.isOrdered : call.isVolatile) }
-      return part.subqueries.containsCall(where: shows) || part.source?.containsCall(where: shows) == true
+      return part.subqueries.containsCall(where: shows) || part.source?.bound.containsCall(where: shows) == true
     }
   }
 
@@ -29,7 +29,7 @@ extension StatementPlan {
 extension StatementPlan.Body {
   /// Nil stands for those that its calls name: only the execution knows them.
   fileprivate var sequencesDrawn: Set<TableID?> {
-    let calls = subqueries.containsCall(where: \.onlyDraws) || source?.containsCall(where: \.onlyDraws) == true
+    let calls = subqueries.containsCall(where: \.onlyDraws) || source?.bound.containsCall(where: \.onlyDraws) == true
     var drawn: Set<TableID?> = calls ? [nil] : []
     guard case .insert(let plan) = self else { return drawn }
     switch plan.source {
@@ -51,15 +51,15 @@ extension SlotSource {
   }
 }
 
-extension [SubqueryPlan] {
-  package func containsCall(where test: (SlotSource) -> Bool) -> Bool {
-    contains { if case .call(let call) = $0.kind { test(call) } else { $0.query.containsCall(where: test) } }
+extension Array {
+  package func containsCall<Query>(where test: (SlotSource) -> Bool) -> Bool where Element == SubqueryPlan<Query> {
+    contains { if case .call(let call) = $0.kind { test(call) } else { $0.query.bound.containsCall(where: test) } }
   }
 }
 
 extension SelectPlan {
   func containsCall(where test: (SlotSource) -> Bool) -> Bool {
-    subqueries.containsCall(where: test) || source.queries.contains { $0.containsCall(where: test) }
+    containsQuery { $0.subqueries.contains { if case .call(let call) = $0.kind { test(call) } else { false } } }
   }
 }
 

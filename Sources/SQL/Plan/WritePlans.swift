@@ -4,38 +4,39 @@ import Schema
 import Values
 
 /// What a write yields for each of its rows.
-package struct Returning: Sendable {
+package struct Returning<Query: QueryForm>: Sendable {
   /// Over the row as it is stored, or as it was before a delete. The columns of other relations stand behind it.
   package var expressions: [Expression]
-  package var subqueries: [SubqueryPlan]
+  package var subqueries: [SubqueryPlan<Query>]
 
-  package init(_ expressions: [Expression], subqueries: [SubqueryPlan]) {
+  package init(_ expressions: [Expression], subqueries: [SubqueryPlan<Query>]) {
     (self.expressions, self.subqueries) = (expressions, subqueries)
   }
 }
 
-package struct InsertPlan: Sendable {
+package struct InsertPlan<Query: QueryForm>: Sendable {
   package indirect enum Source: Sendable {
     /// A source for every column of each row.
     case values([[ColumnSource]])
     /// One for every column, over the query's rows.
-    case query(SelectPlan, [ColumnSource])
+    case query(Query, [ColumnSource])
   }
 
   package var table: TableDescriptor
   package var source: Source
   package var onConflict: ConflictAction
   package var arbiter = ConflictArbiter.primaryKey
-  package var checks: [RowCheck] = []
+  package var checks: [RowCheck<Query>] = []
   /// The parameter that is true in RETURNING for a row that ON CONFLICT has updated: `xmax` reads it.
   package var updateMark: Int?
-  package var returning: Returning?
+  package var returning: Returning<Query>?
   /// Queries inside of VALUES and of ON CONFLICT DO UPDATE; only the latter can read the row that is written.
-  package var subqueries: [SubqueryPlan] = []
+  package var subqueries: [SubqueryPlan<Query>] = []
 
   package init(
     table: TableDescriptor, source: Source, onConflict: ConflictAction,
-    arbiter: ConflictArbiter = ConflictArbiter.primaryKey, returning: Returning? = nil, subqueries: [SubqueryPlan] = []
+    arbiter: ConflictArbiter = ConflictArbiter.primaryKey, returning: Returning<Query>? = nil,
+    subqueries: [SubqueryPlan<Query>] = []
   ) {
     self.table = table
     self.source = source
@@ -53,48 +54,22 @@ package struct InsertPlan: Sendable {
 }
 
 /// UPDATE, DELETE or MERGE: a query finds rows, and the first clause that applies to a row changes it.
-package struct ChangePlan: Sendable {
-  package enum Command: Sendable { case update, delete, merge }
-
-  package enum Action: Sendable {
-    case nothing
-    case insert([ColumnSource])
-    /// With those of the generated columns that follow from the others.
-    case update([Assignment])
-    case delete
-  }
-
+package struct ChangePlan<Query: QueryForm>: Sendable {
   /// Its expressions are over the row of `search`.
   package struct Clause: Sendable {
     package var isMatched = true
     package var condition: Expression?
-    package var action: Action
-    package var checks: [RowCheck] = []
+    package var action: ChangeAction
+    package var checks: [RowCheck<Query>] = []
 
-    package init(_ action: Action) { self.action = action }
-  }
-
-  /// The same change as a mutation that the tablets evaluate, once the subqueries have their values.
-  package struct Direct: Sendable {
-    package var rows: RowChoice
-    package var filter: Expression?
-    /// Nil deletes the rows.
-    package var assignments: [Assignment]?
-    /// Whether the assignments do the work of the table's triggers.
-    package var inlinesTriggers = false
-    /// Estimated.
-    package var rowCount = 1.0
-
-    package init(rows: RowChoice, filter: Expression?, assignments: [Assignment]?) {
-      (self.rows, self.filter, self.assignments) = (rows, filter, assignments)
-    }
+    package init(_ action: ChangeAction) { self.action = action }
   }
 
   package var table: TableDescriptor
-  package var command: Command
+  package var command: ChangeCommand
   /// Yields the columns of its relations, those of the table first, and behind them the values of `foundColumns`. A row of MERGE
   /// may lack the table's row.
-  package var search: SelectPlan
+  package var search: Query
   /// How many columns the relations have.
   package var width: Int
   /// Whether the search may find a row of the table several times.
@@ -103,22 +78,48 @@ package struct ChangePlan: Sendable {
   package var conditions: [Expression] = []
   package var clauses: [Clause]
   /// Those of the search come first.
-  package var subqueries: [SubqueryPlan] = []
-  package var returning: Returning?
+  package var subqueries: [SubqueryPlan<Query>] = []
+  package var returning: Returning<Query>?
   /// The columns whose new values the search computes, as it can run their subqueries for many rows at a time.
   package var foundColumns: [Int] = []
-  package var direct: Direct?
+  package var direct: DirectChange?
   /// Set by the optimizer: subqueries of the conditions that run once, before the search, by their places in the list. The
   /// expressions read their values from parameters.
   package var fixedValues: [(subquery: Int, parameter: Int)] = []
 
-  package init(table: TableDescriptor, command: Command, search: SelectPlan, width: Int, clauses: [Clause]) {
+  package init(table: TableDescriptor, command: ChangeCommand, search: Query, width: Int, clauses: [Clause]) {
     (self.table, self.command, self.search, self.width, self.clauses) = (table, command, search, width, clauses)
   }
 
   /// Those of all its clauses.
   package var assignments: [Assignment] {
     clauses.flatMap { clause -> [Assignment] in if case .update(let own) = clause.action { own } else { [] } }
+  }
+}
+
+package enum ChangeCommand: Sendable { case update, delete, merge }
+
+package enum ChangeAction: Sendable {
+  case nothing
+  case insert([ColumnSource])
+  /// With those of the generated columns that follow from the others.
+  case update([Assignment])
+  case delete
+}
+
+/// A change as a mutation that the tablets evaluate, once the subqueries have their values.
+package struct DirectChange: Sendable {
+  package var rows: RowChoice
+  package var filter: Expression?
+  /// Nil deletes the rows.
+  package var assignments: [Assignment]?
+  /// Whether the assignments do the work of the table's triggers.
+  package var inlinesTriggers = false
+  /// Estimated.
+  package var rowCount = 1.0
+
+  package init(rows: RowChoice, filter: Expression?, assignments: [Assignment]?) {
+    (self.rows, self.filter, self.assignments) = (rows, filter, assignments)
   }
 }
 
@@ -164,7 +165,7 @@ extension StatementPlan.Body {
     }
   }
 
-  package var returning: Returning? {
+  package var returning: Returning<Query>? {
     switch self {
     case .insert(let plan): plan.returning
     case .change(let plan): plan.returning
@@ -173,7 +174,7 @@ extension StatementPlan.Body {
   }
 
   /// The subqueries of a write's own expressions.
-  package var subqueries: [SubqueryPlan] {
+  package var subqueries: [SubqueryPlan<Query>] {
     let returned = returning?.subqueries ?? []
     switch self {
     case .insert(let plan): return plan.subqueries + plan.checks.flatMap(\.subqueries) + returned
@@ -184,14 +185,14 @@ extension StatementPlan.Body {
   }
 
   /// All queries that the executor may open for it.
-  package var queries: [SelectPlan] {
+  package var queries: [Query] {
     var all = (source.map { [$0] } ?? []) + subqueries.map(\.query)
     if case .routine(let plan) = self { all.append(plan.arguments) }
     return all
   }
 
   /// The query that yields its rows.
-  package var source: SelectPlan? {
+  package var source: Query? {
     switch self {
     case .select(let plan): plan
     case .insert(let plan): if case .query(let query, _) = plan.source { query } else { nil }
@@ -205,30 +206,14 @@ extension StatementPlan {
   /// The changes of WITH, and then the statement behind it.
   package var parts: [Body] { Self.parts(of: body, behind: changes) }
 
-  static func parts(of body: Body, behind changes: [CommonTable]) -> [Body] {
-    changes.compactMap { if case .change(let part) = $0.rows { part } else { nil } } + [body]
+  static func parts(of body: Body, behind changes: [Query.Table]) -> [Body] {
+    changes.compactMap(Query.change) + [body]
   }
 
   /// The tables that its queries name.
   package var tables: [TableDescriptor] {
     if case .explain(let plan) = body { return plan.statement.tables }
-    func tables(of query: SelectPlan) -> [TableDescriptor] {
-      if case .table(let table) = query.source {
-        [table] + query.inner.flatMap(tables)
-      } else {
-        query.inner.flatMap(tables)
-      }
-    }
-    return parts.compactMap(\.changedTable) + parts.flatMap(\.queries).flatMap(tables)
-  }
-
-  /// Whether it is INSERT, UPDATE, DELETE or MERGE, or has one of these in WITH.
-  package var changesRows: Bool {
-    switch body {
-    case .insert, .change: true
-    case .select: !changes.isEmpty
-    case .explain, .utility, .routine: false
-    }
+    return parts.compactMap(\.changedTable) + parts.flatMap(\.queries).flatMap(\.bound.tables)
   }
 }
 
@@ -253,8 +238,7 @@ extension [Assignment] {
   }
 }
 
-extension ChangePlan {
-  /// The search keeps its tree.
+extension BoundChange {
   package mutating func put(_ results: [Expression?]) {
     search = search.putting(results)
     subqueries = subqueries.putting(results)

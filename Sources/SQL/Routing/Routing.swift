@@ -35,13 +35,13 @@ package enum Routing {
   }
 
   /// Whether a statement belongs to its session's transaction. The first query of a block fixes the snapshot, also one that reads no table.
-  package static func joinsTransaction(_ access: StatementPlan.RowAccess, in situation: SessionSituation) -> Bool {
+  package static func joinsTransaction(_ access: RowAccess, in situation: SessionSituation) -> Bool {
     access != .none || situation.isInBlock && situation.isolation > .readCommitted
   }
 
   /// Whether its one read or write can be a transaction of its own, which the data plane need not begin and commit.
   package static func standsForTransaction(
-    _ access: StatementPlan.RowAccess, writes: Bool, in situation: SessionSituation
+    _ access: RowAccess, writes: Bool, in situation: SessionSituation
   ) -> Bool {
     let isSingle = access < .search || access == .search && situation.isolation == .readCommitted
     return isSingle && situation.endsTransaction && !situation.hasTransaction && !situation.readsPast

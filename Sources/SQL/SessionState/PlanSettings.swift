@@ -26,6 +26,7 @@ package struct PlanSettings: Equatable, Sendable {
   package enum Rule: String, CaseIterable, Sendable {
     case filterPushdown = "filter_pushdown"
     case decorrelation
+    case listedSubqueries = "listed_subqueries"
     case knownValues = "known_values"
     case pruning
     case limitBelowWindow = "limit_below_window"

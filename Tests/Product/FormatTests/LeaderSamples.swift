@@ -29,7 +29,7 @@ extension Sample {
     root = node(.group(Grouping(by: [Example.number], [])), node(.project(filter: nil, [Example.number]), root))
     root = node(.unique([0]), node(.sort(order, presortedCount: 0), root))
     root = node(.initPlan(parameters: [2]), scan, node(.limit(RowLimit(limit: .constant(.int8(5), .int8))), root))
-    let working = CommonTable(name: "", columns: [], rows: .working, isMaterialized: true)
+    let working = KeptTable(name: "", columns: [], rows: .working)
     var ranks = RowLimit(limit: .constant(.int8(5), .int8))
     ranks.ties = order
     ranks.countsTiesOnce = true

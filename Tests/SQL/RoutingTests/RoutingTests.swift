@@ -78,7 +78,7 @@ struct RoutingTests {
 
   @Test("Only one read or write that ends its transaction needs none of the data plane")
   func transactions() {
-    func stands(_ access: StatementPlan.RowAccess, writes: Bool = true, _ change: (inout SessionSituation) -> Void)
+    func stands(_ access: RowAccess, writes: Bool = true, _ change: (inout SessionSituation) -> Void)
       -> Bool
     {
       Routing.standsForTransaction(access, writes: writes, in: Self.situation(change))

@@ -41,6 +41,8 @@ import Testing
       100
     ),
     ("SELECT * FROM parcels WHERE weight < 3 OR weight > 797", 30),
+    ("SELECT * FROM parcels WHERE 40 IN (receiver, weight)", 30),
+    ("SELECT * FROM users u JOIN parcels p ON u.id IN (p.receiver, p.weight) WHERE u.id < 3", 60),
     ("SELECT * FROM parcels p WHERE EXISTS (SELECT FROM users WHERE id = receiver AND id < 3 AND id < weight)", 99),
     (
       "SELECT * FROM parcels WHERE (weight, id) < (SELECT weight, id FROM parcels WHERE id = 90) ORDER BY weight DESC, id DESC LIMIT 5",
@@ -121,6 +123,55 @@ import Testing
         #expect(found.split(separator: "\n").dropFirst(2).dropLast().sorted() == expected, "\(rule): \(query)")
       }
     }
+  }
+
+  @Test("A loop that meets far more rows than expected builds a hash table")
+  func wrongEstimate() async throws {
+    let plan = try await begin().transcript(
+      """
+      EXPLAIN ANALYZE WITH p AS MATERIALIZED (SELECT * FROM parcels)
+      SELECT (SELECT b.id FROM p b WHERE b.weight + 1 = a.id ORDER BY b.id LIMIT 1) FROM p a
+      WHERE greatest(id, receiver) = id AND least(id, receiver) = receiver
+      """)
+    let scans = plan.matches(of: /CTE Scan on p b .* loops=(\d+)/).compactMap { Int($0.1) }
+    #expect(plan.contains("Hash Key") && !scans.isEmpty && scans.reduce(0, +) < 10, "\(plan)")
+  }
+
+  @Test("The loops through an inverted index, and those above a recursion, share their reads")
+  func sharedReads() async throws {
+    let session = try await begin()
+    _ = await session.transcript("CREATE INDEX ON parcels USING gist (int4range(id, id + 2))")
+    for (query, tripsMax) in [
+      ("SELECT (SELECT sum(weight) FROM parcels WHERE int4range(id, id + 2) @> u.id) FROM users u", 10),
+      (
+        """
+        WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT id + 1 FROM t JOIN users ON id = n WHERE n < 30)
+        SELECT (SELECT max(weight) FROM parcels WHERE receiver = n) FROM t UNION ALL SELECT n FROM t
+        """, 40
+      ),
+    ] {
+      let plan = await session.transcript("EXPLAIN ANALYZE \(query)")
+      #expect(figure("Storage Round Trips", in: plan) <= tripsMax, "\(plan)")
+    }
+  }
+
+  @Test("The nearest texts come by their trigrams")
+  func nearestTexts() async throws {
+    let session = try await begin()
+    _ = await session.transcript(
+      "CREATE EXTENSION pg_trgm; CREATE INDEX ON parcels USING gist (md5(id::text) gist_trgm_ops)")
+    let plan = await session.transcript(
+      "EXPLAIN ANALYZE SELECT id FROM parcels ORDER BY md5(id::text) <-> md5('77') LIMIT 1")
+    #expect(plan.contains("Order By") && figure("Storage Rows Read", in: plan) < 1_000, "\(plan)")
+  }
+
+  /// Each table doubles the ways to the first one, so a walk along all of them would never end.
+  @Test("Tables of WITH that read each other twice are planned")
+  func sharedTables() async throws {
+    let tables = (1...60).map { "t\($0) AS (SELECT a.id FROM t\($0 - 1) a JOIN t\($0 - 1) b USING (id))" }
+    let query =
+      "WITH t0 AS (SELECT id FROM users WHERE id < 4), \(tables.joined(separator: ", ")) SELECT sum(id) FROM t60"
+    #expect(try await begin().transcript(query) == "sum:bigint\n6\nSELECT 1")
   }
 
   @Test("A condition that no row can meet reads none")

@@ -22,7 +22,16 @@ PLANS = (
     "enable_nestloop = off, enable_hashjoin = off, plan_cache_mode = force_generic_plan",
     "enable_hashjoin = off, enable_mergejoin = off, enable_indexscan = off, enable_bitmapscan = off",
 )
-RULES = ("filter_pushdown", "decorrelation", "known_values", "pruning", "limit_below_window", "late_subqueries", "late_rows")
+RULES = (
+    "filter_pushdown",
+    "decorrelation",
+    "listed_subqueries",
+    "known_values",
+    "pruning",
+    "limit_below_window",
+    "late_subqueries",
+    "late_rows",
+)
 # The server and the settings of each way to run a statement.
 WAYS = {
     "apus": ("single", ""),

@@ -10,7 +10,7 @@ from .shop import TABLES, Shop
 
 SHAPES = (
     "join outer-join loose-join subquery derived lateral with recursion function group grouping-sets window distinct distinct-on"
-    " set-operation view limit lock write trap"
+    " set-operation view limit lock write trap computed-key address"
 ).split()
 
 
@@ -96,10 +96,16 @@ class Generator:
             return f"{b.sql} = {a.sql}"
         other = self.chance.choice([column for column in left if column.domain == a.domain])
         forms = [f"({b.sql} = {a.sql} OR {b.sql} = {other.sql})", f"{b.sql} IS NOT DISTINCT FROM {a.sql}"]
+        twin = self.chance.choice([column for column in right if column.domain == b.domain])
+        forms += [f"{a.sql} IN ({b.sql}, {twin.sql})", f"{b.sql}::text = {a.sql}::text"]
+        if a.domain == "labels":
+            forms = [f"{b.sql} @> ARRAY[{a.sql}[2]]", f"{b.sql} @> {a.sql}", f"{b.sql} && {a.sql}[2:]"]
         if a.domain in NUMBERS:
+            forms += [f"{b.sql} - 1 = {a.sql}", f"{b.sql}::text::numeric = {a.sql} * 2"]
             forms += [f"{b.sql} BETWEEN {a.sql} AND {a.sql} + 2", f"{b.sql} = ANY (ARRAY[{a.sql}, {other.sql} + 1])"]
         if a.domain == "time":
             forms = [f"{b.sql} >= {a.sql} AND {b.sql} < {a.sql} + interval '3 hours'"]
+            forms += [f"tsrange({b.sql}, {b.sql} + interval '2 hours') @> {a.sql}"]
         return self.pick(*forms)
 
     def comparison(self, value: Value) -> str:
@@ -117,6 +123,11 @@ class Generator:
         if self.chance.random() < 0.15:
             form = self.pick("({} OR {})", "({} OR {})", "NOT ({} OR {})", "NOT ({} AND {})")
             return form.format(self.condition(columns, depth), self.condition(columns, 0))
+        if self.chance.random() < 0.03:
+            twin = self.chance.choice([column for column in columns if column.domain == value.domain])
+            return f"{self.parameter(value.domain)} {self.pick('IN', 'IN', 'NOT IN')} ({value.sql}, {twin.sql})"
+        if value.domain in REFERENCES and self.takes("subquery", 0.06):
+            return self.permission(value, columns)
         if not depth or not self.takes("subquery", 0.25):
             return self.comparison(value)
         match self.pick("exists", "in", "scalar"):
@@ -126,6 +137,14 @@ class Generator:
                 inner = self.query(depth - 1, columns if self.chance.random() < 0.2 else (), [value.domain])
                 return f"{value.sql} {self.pick('IN', 'IN', 'IN', 'NOT IN', '>= ALL', '< ANY')} ({inner.sql})"
         return f"{value.sql} {self.pick('=', '=', '>', '<=')} {self.scalar(columns, depth, value.domain).sql}"
+
+    def permission(self, value: Value, columns: Sequence[Value]) -> str:
+        """A reference among those of a plain subquery, or another condition."""
+        source = self.relation([value.domain])
+        key = self.chance.choice([column for column in source.columns if column.domain == value.domain])
+        rows = f"FROM {source.sql} WHERE {self.comparison(self.chance.choice(source.columns))}"
+        test = self.pick(f"{value.sql} IN (SELECT {key.sql} {rows})", f"EXISTS (SELECT {rows} AND {key.sql} = {value.sql})")
+        return f"({self.pick('', '', '', 'NOT ')}{test} OR {self.condition(columns, 0)})"
 
     def where(self, columns: Sequence[Value], outer: Sequence[Value], depth: int) -> str:
         count = self.chance.choice([0, 0, 1] if outer else [0, 1, 1, 1, 2])
@@ -176,6 +195,9 @@ class Generator:
     def order(self, source: Source) -> str:
         first = self.some(source.columns, 2) if self.chance.random() < 0.7 else []
         keys = [value.sql + self.pick("", "", " DESC", " DESC", " DESC NULLS LAST", " NULLS FIRST") for value in first]
+        for value in first[:1]:
+            if value.domain == "email" and self.chance.random() < 0.5:
+                keys[0] = f"{value.sql} {self.pick('<->', '<->', '<->>')} {self.parameter('email')}, {keys[0]}"
         direction = self.pick("", " DESC")
         return ", ".join(keys + [value.sql + direction for value in source.identity if value not in first])
 
@@ -197,12 +219,38 @@ class Generator:
         step = f"SELECT id, manager_id, c2 + 1 FROM users JOIN {name} ON {self.pick('id = c1', 'manager_id = c0')}"
         return Query(f"{first} {self.pick('UNION', 'UNION ALL')} {step}", ["users", "users", "number"])
 
+    def by_expression(self, domains: Sequence[str]) -> Source:
+        """Groups, a window or the first rows by a computed key, with a condition on that key."""
+        source = self.relation(domains)
+        value = self.chance.choice([column for column in source.columns if column.domain in NUMBERS])
+        key = self.pick("# / 3", "# % 7", "coalesce(#, 0) + 1", "#::int / 10").replace("#", value.sql)
+        rows = f"FROM {source.sql}"
+        sql = self.pick(
+            f"SELECT min({value.sql}) AS c0, {key} AS c1, count(*) AS c2 {rows} GROUP BY 2",
+            f"SELECT {value.sql} AS c0, {key} AS c1, count(*) OVER (PARTITION BY {key}) AS c2 {rows}",
+            f"SELECT DISTINCT ON ({key}) {value.sql} AS c0, {key} AS c1, 1 AS c2 {rows} ORDER BY {key}, {value.sql}",
+        )
+        tested = self.pick("c1", "c1", "c0", key.replace(value.sql, "c0"))
+        outer = f"SELECT c0, c2 AS c1 FROM ({sql}) keyed WHERE {self.comparison(Value(f'({tested})', 'number'))}"
+        return Query(outer, [value.domain, "number"]).named(f"({outer})", self.alias())
+
+    def by_address(self) -> Source:
+        table = self.pick("items", "items", "orders")
+        inner = Source.of(table, self.alias())
+        addresses = f"ARRAY(SELECT ctid FROM {inner.sql} WHERE {self.condition(inner.columns, 0)})"
+        outer = Source.of(table, alias := self.alias())
+        return Source(f"(SELECT * FROM {table} WHERE ctid = ANY ({addresses})) {alias}", outer.columns, outer.identity)
+
     def entry(self, depth: int, domains: Sequence[str]) -> Source:
         references = [domain for domain in domains if domain in REFERENCES] or list(domains)
         wanted = [self.pick(*references), "", ""] if references else None
         if depth and self.takes("derived", 0.15):
             inner = self.query(depth - 1, (), wanted)
             return inner.named(f"({inner.sql})", self.alias())
+        if depth and self.takes("computed-key", 0.04):
+            return self.by_expression(domains)
+        if depth and (not domains or "orders" in domains) and self.takes("address", 0.02):
+            return self.by_address()
         if depth and self.takes("with", 0.25 if self.common else 0.08):
             if not self.common or self.chance.random() < 0.3:
                 self.common.append((self.alias(), self.query(depth - 1, (), wanted)))

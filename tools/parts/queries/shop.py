@@ -50,6 +50,11 @@ INDEXES = (
     "INDEX ON events (user_id, at DESC)",
     "INDEX ON events (at)",
 )
+# Only generated queries use these.
+SEARCH_INDEXES = (
+    "INDEX ON users USING gist (email gist_trgm_ops)",
+    "INDEX ON orders USING gist (tsrange(placed_at, placed_at + interval '2 hours'))",
+)
 VIEWS_AND_POLICIES = (
     "CREATE VIEW open_orders WITH (security_barrier) AS SELECT * FROM orders WHERE status <> 'delivered'",
     "CREATE VIEW user_totals AS SELECT user_id, count(*) AS orders, sum(total) AS spent, max(placed_at) AS last_at"
@@ -143,6 +148,7 @@ class Shop:
         def place(number: int) -> str:
             return f" TABLESPACE {tablespaces[number % len(tablespaces)]}" if tablespaces else ""
 
+        must(session, "CREATE EXTENSION pg_trgm")
         for number, (table, columns) in enumerate(TABLES.items()):
             if table == "events":
                 must(session, f"CREATE TABLE events ({columns}) PARTITION BY RANGE (at)")

@@ -117,6 +117,7 @@ class TrapGenerator:
             *[self.test(value)] * 3,
             f"{value} > p.site",
             f"s.divisor < {self.form(PROBE_VALUES, 'p')}",
+            f"{value} = {self.form(PROBE_VALUES, 'p')}",
             f"s.id > (SELECT min(q.id) FROM probes q WHERE q.id = s.twin_id AND q.site < {value})",
             f"s.twin_id IN (SELECT q.id FROM probes q WHERE q.id = s.twin_id AND {self.test(self.form(PROBE_VALUES, 'q'))})",
             f"EXISTS (SELECT FROM generate_series(1, {value}) n WHERE n > 5)",

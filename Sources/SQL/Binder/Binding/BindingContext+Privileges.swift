@@ -219,7 +219,7 @@ extension BindingContext {
     }
   }
 
-  func authorize(defaultsOf source: InsertPlan.Source, in table: TableDescriptor) {
+  func authorize(defaultsOf source: BoundInsert.Source, in table: TableDescriptor) {
     guard roles.current != .superuser else { return }
     let rows: [[ColumnSource]] =
       switch source {

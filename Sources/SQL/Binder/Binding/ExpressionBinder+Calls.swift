@@ -70,7 +70,7 @@ extension ExpressionBinder {
     return followsCall && context.sessionLog.access.changes.overlaps(source.reads)
   }
 
-  /// `SubqueryPlan.isInPlace`. A condition's value is otherwise computed when its query opens, so that it can choose a key.
+  /// `BoundSubquery.isInPlace`. A condition's value is otherwise computed when its query opens, so that it can choose a key.
   private func isInPlace(_ source: SlotSource) -> Bool {
     if source.isVolatile { return context.sessionAccess?.readsOwnChanges == true }
     guard readsChanges(source) else { return false }
@@ -88,7 +88,7 @@ extension ExpressionBinder {
       outer.append(OuterValue(parameter: number, value: argument))
       given.append(.parameter(number, argument.type))
     }
-    var call = SubqueryPlan(
+    var call = BoundSubquery(
       kind: .call(arguments.isEmpty ? source : source.with(arguments: given)), query: SelectPlan(allOf: .nothing, []),
       outer: outer, type: type, isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow)
     call.isInPlace = isInPlace(source)
@@ -155,7 +155,7 @@ extension ExpressionBinder {
     return call
   }
 
-  /// `SubqueryPlan.writing` of a value that these expressions make.
+  /// `BoundSubquery.writing` of a value that these expressions make.
   func writing(of parts: [Expression]) -> [UInt8] {
     parts.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }.fingerprint
   }

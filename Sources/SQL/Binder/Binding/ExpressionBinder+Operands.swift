@@ -11,7 +11,7 @@ extension ExpressionBinder {
   /// What binding an expression adds to.
   struct Mark {
     fileprivate let parameters: ParameterTypes
-    fileprivate let subqueries: [SubqueryPlan]?
+    fileprivate let subqueries: [BoundSubquery]?
     fileprivate let setCalls: [SetCall]?
     fileprivate let windowCalls: [WindowCall]?
     fileprivate let grouping: GroupingBinder?
@@ -52,7 +52,7 @@ extension ExpressionBinder {
     if outer.isEmpty { _ = passed(.constant(.bool(true), .boolean)) }
     var query = SelectPlan(allOf: .nothing, [])
     query.setOutput([("", inner)])
-    let subquery = SubqueryPlan(
+    let subquery = BoundSubquery(
       kind: .scalar, query: query, outer: outer, type: value.type, isOverGroups: grouping != nil && !isInsideAggregate,
       writing: writing(of: [value]), runsFirst: hasNoRow, guards: [.constant(.bool(true), .boolean)])
     subqueries?.append(subquery)

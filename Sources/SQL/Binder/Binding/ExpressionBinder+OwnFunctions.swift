@@ -146,7 +146,7 @@ extension ExpressionBinder {
     let type = function.returnsSet ? SQLType(value.type.kind.array ?? .textArray, value.type.modifier) : value.type
     let written = writing(of: [.constant(.oid(call.id.rawValue), .oid)] + call.arguments)
     subqueries?.append(
-      SubqueryPlan(
+      BoundSubquery(
         kind: function.returnsSet ? .array : .scalar, query: body, outer: outer, type: type,
         isOverGroups: grouping != nil && !isInsideAggregate, writing: written, runsFirst: hasNoRow,
         guards: call.premise.map { $0.isVolatile ? [] : [$0] } ?? []))

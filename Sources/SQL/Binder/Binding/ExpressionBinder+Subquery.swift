@@ -32,7 +32,7 @@ extension ExpressionBinder {
       query = query.keptForStatement
     }
     query.isSingleRow = isSingleRow
-    let kind: SubqueryPlan.Kind
+    let kind: SubqueryKind
     var type = SQLType.boolean
     switch syntax.kind {
     case .exists: kind = .exists
@@ -66,7 +66,7 @@ extension ExpressionBinder {
     }
     let number = subqueries?.count ?? 0
     subqueries?.append(
-      SubqueryPlan(
+      BoundSubquery(
         kind: kind, query: query, outer: outer, type: type,
         isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing, runsFirst: hasNoRow,
         // With a guard of its own it gets those of AND and OR, too.
@@ -176,7 +176,7 @@ extension ExpressionBinder {
   }
 }
 
-extension SubqueryPlan {
+extension BoundSubquery {
   /// Brings what it reads of a group's row to the places of that row.
   package mutating func settle(by grouping: GroupingBinder) {
     if isOverGroups { self = mappingInputs(grouping.settled) }

@@ -85,7 +85,7 @@ extension ExpressionBinder {
 
 extension StatementBinder {
   /// Lets the RETURNING of an INSERT read `xmax`, by which clients tell inserted rows from updated ones.
-  /// - Returns: `InsertPlan.updateMark`.
+  /// - Returns: `BoundInsert.updateMark`.
   mutating func markUpdates(for items: [TargetSyntax], _ conflict: ConflictAction) -> Int? {
     func readsMark(_ syntax: ExpressionSyntax) -> Bool {
       if case .column(let names, _) = syntax { names.last == "xmax" } else { syntax.parts.contains(where: readsMark) }

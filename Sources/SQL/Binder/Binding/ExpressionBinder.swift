@@ -23,12 +23,12 @@ package struct ExpressionBinder {
   package var storesRoutines = false
   /// Statements with many rows may not use functions that are computed once.
   package var rowsAreMany = false
-  /// Whether the expression is computed before its query has a row (`SubqueryPlan.runsFirst`).
+  /// Whether the expression is computed before its query has a row (`BoundSubquery.runsFirst`).
   var hasNoRow = false
   /// Whether `CASE` or `COALESCE` may skip what is being bound.
   var isInBranch = false
   /// The queries inside of the expressions that were bound; nil where none are allowed.
-  package var subqueries: [SubqueryPlan]?
+  package var subqueries: [BoundSubquery]?
   /// The window functions that were bound; nil where none are allowed.
   var windowCalls: [WindowCall]?
   /// The functions that yield rows, of those that were bound; nil where none are allowed.

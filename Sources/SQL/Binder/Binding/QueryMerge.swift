@@ -115,7 +115,7 @@ extension SelectPlan {
 
   /// A condition of the query around it as it may join this one's; nil where it could see a row that a barrier hides.
   /// - Parameter subqueries: those that the condition reads.
-  fileprivate func admitted(_ condition: Expression, asking subqueries: [SubqueryPlan]) -> Expression? {
+  fileprivate func admitted(_ condition: Expression, asking subqueries: [BoundSubquery]) -> Expression? {
     guard isBarrier, !([condition] + subqueries.inputs(of: [condition])).allSatisfy(\.isLeakproof) else {
       return condition
     }

@@ -8,7 +8,7 @@ extension SelectPlan {
   /// A query around this one computes those columns.
   var callingLast: SelectPlan {
     // PostgreSQL computes a column before the sort, unless it is volatile, or costly and the query has a limit.
-    func isLate(_ subquery: SubqueryPlan) -> Bool {
+    func isLate(_ subquery: BoundSubquery) -> Bool {
       if sort.isEmpty { return subquery.isOrderedCall }
       // There `currval` is volatile, too.
       if subquery.isOrderedCall, case .call(let source) = subquery.kind, source.reads.overlaps(.sequences) {

@@ -119,7 +119,7 @@ extension SlotSource {
 extension BindingContext {
   /// - Parameter plan: the statement as it is bound without this knowledge.
   /// - Returns: the statement's access to its session, if a value that is computed before the statement could be wrong.
-  func accessNeedingOrder(in syntax: StatementSyntax, boundAs plan: StatementPlan) -> SessionAccess? {
+  func accessNeedingOrder(in syntax: StatementSyntax, boundAs plan: BoundStatement) -> SessionAccess? {
     var access = sessionLog.access
     let hasEarlyEffect = plan.slots.contains(where: \.isVolatile)
     if !access.changes.isEmpty, syntax.writtenRelations.contains(where: { defaultsReadSettings(of: $0.relation) }) {

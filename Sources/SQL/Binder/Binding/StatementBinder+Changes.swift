@@ -6,7 +6,7 @@ import Schema
 /// cannot do that, so it comes before the first write.
 extension StatementBinder {
   /// The tables of WITH that lock rows of a changed table, and then those that change data.
-  func steps(before body: StatementPlan.Body) -> [CommonTable] {
+  func steps(before body: BoundStatement.Body) -> [CommonTable] {
     let parts = changes.compactMap { if case .change(let part) = $0.rows { part } else { nil } } + [body]
     var locking: [CommonTable] = []
     for (index, part) in parts.enumerated() {
@@ -29,8 +29,7 @@ extension StatementBinder {
 extension SelectPlan {
   /// The tables of WITH that it reads, at any depth.
   fileprivate var commonTables: [CommonTable] {
-    let below = inner.flatMap(\.commonTables)
-    return if case .common(let common) = source { [common] + below } else { below }
+    allQueries.compactMap { if case .common(let table) = $0.source { table } else { nil } }
   }
 
   /// Whether it locks rows of a table, other than by way of a table of WITH.

@@ -5,9 +5,9 @@ import Values
 
 extension StatementBinder {
   static func explainOptions(_ options: [OptionSyntax]) throws(SQLError) -> (
-    format: ExplainPlan.Format, switches: [String: Bool], columns: [ResultColumn]
+    format: ExplainFormat, switches: [String: Bool], columns: [ResultColumn]
   ) {
-    var format = ExplainPlan.Format.text
+    var format = ExplainFormat.text
     var switches: [String: Bool] = [:]
     for option in options {
       switch option.name {
@@ -34,7 +34,7 @@ extension StatementBinder {
 
   mutating func bindExplain(
     _ inner: StatementSyntax, _ options: [OptionSyntax]
-  ) throws(SQLError) -> (ExplainPlan, [ResultColumn]) {
+  ) throws(SQLError) -> (ExplainPlan<SelectPlan>, [ResultColumn]) {
     let (format, switches, columns) = try Self.explainOptions(options)
     switch inner {
     case .select, .insert, .update, .delete, .merge: break

@@ -8,7 +8,7 @@ import Values
 
 extension StatementBinder {
   /// The search joins the source and the target. Each of its rows takes the first clause that applies.
-  mutating func bindMerge(_ given: MergeSyntax) throws(SQLError) -> ChangePlan {
+  mutating func bindMerge(_ given: MergeSyntax) throws(SQLError) -> BoundChange {
     var syntax = given
     context.isWriting = true
     if let with = syntax.with { try bindWith(with) }
@@ -37,7 +37,7 @@ extension StatementBinder {
     var search = SelectPlan(allOf: source, [])
     search.subqueries = subqueries ?? []
     let layers = try visibility(of: table)
-    var clauses: [ChangePlan.Clause] = []
+    var clauses: [BoundChange.Clause] = []
     for own in syntax.clauses {
       let visible = own.isMatched ? scopes : scopes.ofSource
       var condition: Expression?
@@ -51,7 +51,7 @@ extension StatementBinder {
       (clause.isMatched, clause.condition) = (own.isMatched, condition)
       clauses.append(clause)
     }
-    var plan = ChangePlan(table: table, command: .merge, search: search, width: source.types.count, clauses: clauses)
+    var plan = BoundChange(table: table, command: .merge, search: search, width: source.types.count, clauses: clauses)
     if let partition { plan.table.requireRows(of: partition, context.numbers(of: partition)) }
     (plan.isJoined, plan.subqueries) = (true, takeSubqueries())
     plan.conditions = (layers + [join.conditions]).compactMap(Expression.conjunction)
@@ -60,9 +60,9 @@ extension StatementBinder {
   }
 
   private mutating func bindAction(_ action: StatementSyntax?, of table: TableDescriptor, _ scopes: Scopes)
-    throws(SQLError) -> ChangePlan.Clause
+    throws(SQLError) -> BoundChange.Clause
   {
-    var clause = ChangePlan.Clause(.nothing)
+    var clause = BoundChange.Clause(.nothing)
     var binder = self.binder(scopes, clause: "UPDATE")
     binder.rowsAreMany = true
     written.readsRows = false

@@ -9,7 +9,7 @@ extension StatementBinder {
   /// Binds a RETURNING list over the row that is written.
   mutating func bindReturning(
     _ items: [TargetSyntax], _ scopes: Scopes, of table: TableDescriptor
-  ) throws(SQLError) -> (plan: Returning, columns: [ResultColumn])? {
+  ) throws(SQLError) -> (plan: BoundReturning, columns: [ResultColumn])? {
     if items.isEmpty { return nil }
     context.changedTables.insert(table.id)
     subqueries = []
@@ -23,6 +23,6 @@ extension StatementBinder {
       columns.append(resultColumn(item, bound, binder))
     }
     absorb(binder)
-    return (Returning(expressions, subqueries: takeSubqueries()), columns)
+    return (BoundReturning(expressions, subqueries: takeSubqueries()), columns)
   }
 }

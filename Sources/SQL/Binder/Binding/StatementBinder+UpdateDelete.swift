@@ -7,11 +7,11 @@ import Values
 
 /// UPDATE and DELETE.
 extension StatementBinder {
-  mutating func bindUpdate(_ syntax: UpdateSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+  mutating func bindUpdate(_ syntax: UpdateSyntax) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
     try bindChange(syntax.relation, syntax.from, syntax.assignments, syntax.filter, syntax.returning)
   }
 
-  mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+  mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
     try bindChange(syntax.relation, syntax.using, nil, syntax.filter, syntax.returning)
   }
 
@@ -19,7 +19,7 @@ extension StatementBinder {
   private mutating func bindChange(
     _ relation: RelationSyntax, _ others: [FromSyntax], _ items: [TargetSyntax]?, _ filter: ExpressionSyntax?,
     _ returned: [TargetSyntax]
-  ) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+  ) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
     let table = try self.table(relation)
     var relation = relation
     // A table of WITH does not hide the target.
@@ -46,14 +46,14 @@ extension StatementBinder {
 
     var search = SelectPlan(allOf: source, [])
     (search.filter, search.subqueries) = (condition, subqueries ?? [])
-    var clause = ChangePlan.Clause(assignments.map { .update($0) } ?? .delete)
+    var clause = BoundChange.Clause(assignments.map { .update($0) } ?? .delete)
     let layers = table.isStored ? try visibility(of: table) : []
     let all = takeSubqueries()
     context.changedTables = changed
     if let assignments { clause.checks = try checks(ofUpdateOf: table, assignments) }
     let returning = try bindReturning(returned, scopes, of: table)
 
-    var plan = ChangePlan(
+    var plan = BoundChange(
       table: table, command: items == nil ? .delete : .update, search: search, width: source.types.count,
       clauses: [clause])
     if let updatedPartition, items != nil {
@@ -66,7 +66,7 @@ extension StatementBinder {
 
     if others.isEmpty, table.isStored, !all.contains(where: \.isCorrelated) {
       let filter = Self.restricted(condition, by: layers, all)
-      plan.direct = direct(ChangePlan.Direct(rows: .keys(.whole), filter: filter, assignments: assignments), plan)
+      plan.direct = direct(DirectChange(rows: .keys(.whole), filter: filter, assignments: assignments), plan)
     }
     return (.change(plan), returning?.columns)
   }
@@ -90,7 +90,7 @@ extension StatementBinder {
 
   /// The rule that lets the tablets evaluate a change.
   /// - Returns: nil where something has to run at the gateway between finding a row and writing it.
-  private func direct(_ given: ChangePlan.Direct, _ plan: ChangePlan) -> ChangePlan.Direct? {
+  private func direct(_ given: DirectChange, _ plan: BoundChange) -> DirectChange? {
     let table = plan.table
     let assigned = plan.subqueries.asked(by: plan.assignments.map(\.value))
     // A subquery with effects runs only if there is a row, and a tablet tests a condition twice.
@@ -103,7 +103,7 @@ extension StatementBinder {
   }
 }
 
-extension ChangePlan {
+extension BoundChange {
   /// The assigned columns whose values have a correlated subquery, and no call that could show when they are computed.
   fileprivate var columnsWithBatchedSubqueries: [Int] {
     let assignments = assignments.filter { !table.columns[$0.column].isGenerated }

@@ -129,8 +129,9 @@ extension SelectPlan {
   /// Whether it reads one of these tables of WITH whose rows differ from run to run.
   package func reads(varyingOf tables: TextMap<CommonTable>) -> Bool {
     guard tables.values.contains(where: \.varies) else { return false }
-    if case .common(let table) = source, table.varies, tables[table.name] === table { return true }
-    return inner.contains { $0.reads(varyingOf: tables) }
+    return containsQuery { query in
+      if case .common(let table) = query.source { table.varies && tables[table.name] === table } else { false }
+    }
   }
 
   /// The same rows with columns of these types.

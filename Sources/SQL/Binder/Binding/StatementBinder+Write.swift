@@ -11,10 +11,10 @@ import Values
 extension StatementBinder {
   // MARK: - INSERT
 
-  mutating func bindInsert(_ syntax: InsertSyntax) throws(SQLError) -> (InsertPlan, [ResultColumn]?) {
+  mutating func bindInsert(_ syntax: InsertSyntax) throws(SQLError) -> (BoundInsert, [ResultColumn]?) {
     let table = try self.table(syntax.relation)
     let targets = try insertTargets(syntax, table)
-    let source: InsertPlan.Source
+    let source: BoundInsert.Source
     if var select = syntax.source {
       if select.values.count == 1, select.values[0].contains(where: context.yieldsSet) {
         (select.items, select.values) = (select.values[0].map { TargetSyntax(value: $0) }, [])
@@ -35,7 +35,7 @@ extension StatementBinder {
     let updateMark = markUpdates(for: syntax.returning, onConflict)
     defer { context.isUpdatedByConflict = nil }
     let returning = try bindReturning(syntax.returning, Scopes([scope]), of: table)
-    var plan = InsertPlan(
+    var plan = BoundInsert(
       table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.plan,
       subqueries: subqueries)
     (plan.checks, plan.updateMark) = (checks, updateMark)
@@ -155,7 +155,7 @@ extension StatementBinder {
 
   private mutating func bindInsertQuery(
     _ select: SelectSyntax, _ targets: [Int], _ syntax: InsertSyntax, _ table: TableDescriptor
-  ) throws(SQLError) -> InsertPlan.Source {
+  ) throws(SQLError) -> BoundInsert.Source {
     let literals = targets.enumerated().map { place, target -> SQLType in
       guard place < syntax.columns.count else { return table.columns[target].type }
       return syntax.columns[place].steps.isEmpty
@@ -188,7 +188,7 @@ extension StatementBinder {
   // MARK: - Assignments
 
   /// What was bound since `subqueries` was last set; from here on none are allowed.
-  mutating func takeSubqueries() -> [SubqueryPlan] {
+  mutating func takeSubqueries() -> [BoundSubquery] {
     defer { subqueries = nil }
     return subqueries ?? []
   }

@@ -15,7 +15,7 @@ package struct StatementBinder {
   /// The names of the queries around the one that is being bound, the nearest first.
   package var outer: [[Scope]] = []
   /// The queries inside of the expressions of the one that is being bound; nil where there may be none.
-  package var subqueries: [SubqueryPlan]?
+  package var subqueries: [BoundSubquery]?
   /// The tables of WITH that change data, in their order.
   package var changes: [CommonTable] = []
   /// The binder chooses no key or index for the next query, which is in a view, in FROM, in WITH or in an expression. The planner
@@ -33,7 +33,7 @@ package struct StatementBinder {
 
   package init(
     context: BindingContext, parameters: ParameterTypes, dependsOnTime: Bool = false, outer: [[Scope]] = [],
-    subqueries: [SubqueryPlan]? = nil, changes: [CommonTable] = [],
+    subqueries: [BoundSubquery]? = nil, changes: [CommonTable] = [],
     locksRows: Bool = false, updatedPartition: TableDescriptor? = nil
   ) {
     self.context = context
@@ -49,20 +49,20 @@ package struct StatementBinder {
   /// - Parameter given: types that the client declared for parameters; `.unknown` where it did not.
   package static func plan(
     _ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext
-  ) throws(SQLError) -> StatementPlan {
+  ) throws(SQLError) -> BoundStatement {
     if let other = statement.databases.first(where: { $0 != context.facts.database }) {
       throw .otherDatabase(other)
     }
     var context = context
     (context.showsAddresses, context.roles.targetReads) = (false, TargetReads())
-    func bind(_ access: SessionAccess?) throws(SQLError) -> StatementPlan {
+    func bind(_ access: SessionAccess?) throws(SQLError) -> BoundStatement {
       var binder = StatementBinder(
         context: context, parameters: ParameterTypes(count: statement.parameterCount, given: given))
       binder.context.sessionAccess = access
       try binder.bindTransitionTables()
       return try binder.plan(statement.syntax)
     }
-    var plan: StatementPlan
+    var plan: BoundStatement
     do throws(SQLError) {
       plan = try bind(nil)
     } catch  where error.cause == .needsAddresses {
@@ -77,12 +77,12 @@ package struct StatementBinder {
     }
     if let access = context.accessNeedingOrder(in: statement.syntax, boundAs: plan) { plan = try bind(access) }
     guard let refusal = context.refusal else { return plan }
-    return StatementPlan(
+    return BoundStatement(
       body: .utility(.refused(refusal)), parameterTypes: Array(plan.parameterTypes.prefix(plan.userParameterCount)),
       userParameterCount: plan.userParameterCount, slots: [], columns: plan.columns, isReusable: plan.isReusable)
   }
 
-  package mutating func plan(_ syntax: StatementSyntax) throws(SQLError) -> StatementPlan {
+  package mutating func plan(_ syntax: StatementSyntax) throws(SQLError) -> BoundStatement {
     switch syntax {
     case .select(let select):
       if let (routine, columns) = try bindRoutine(select) {
@@ -117,14 +117,14 @@ package struct StatementBinder {
   }
 
   /// A statement carried out from its syntax; its `$n`, as those of PREPARE, are no parameters of its own.
-  private func utility(_ syntax: StatementSyntax, columns: [ResultColumn]?) -> StatementPlan {
-    StatementPlan(
+  private func utility(_ syntax: StatementSyntax, columns: [ResultColumn]?) -> BoundStatement {
+    BoundStatement(
       body: .utility(syntax), parameterTypes: [], userParameterCount: 0, slots: [], columns: columns,
       isReusable: columns == nil)
   }
 
   /// INSERT, UPDATE or DELETE, with the tables of WITH in its reach.
-  mutating func bindChange(_ syntax: StatementSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+  mutating func bindChange(_ syntax: StatementSyntax) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
     let around = context.commonTables
     let outerView = triggeredView
     triggeredView = context.triggeredView(of: syntax)
@@ -172,12 +172,12 @@ package struct StatementBinder {
   }
 
   private func finished(
-    _ body: StatementPlan.Body, columns: [ResultColumn]?
-  ) throws(SQLError) -> StatementPlan {
+    _ body: BoundStatement.Body, columns: [ResultColumn]?
+  ) throws(SQLError) -> BoundStatement {
     try parameters.checkAllKnown()
     noteTriggers(of: body)
     requireReplicaIdentities(of: body)
-    return StatementPlan(
+    return BoundStatement(
       body: body, parameterTypes: parameters.types, userParameterCount: parameters.userCount,
       slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps(before: body),
       runsRoutines: context.routineUse.isNoted, parameterDomains: parameters.domains)

@@ -5,7 +5,7 @@ import Values
 
 extension StatementBinder {
   /// Refuses updates and deletes that a subscriber could not follow.
-  func requireReplicaIdentities(of body: StatementPlan.Body) {
+  func requireReplicaIdentities(of body: BoundStatement.Body) {
     if context.skipsTriggers || isExplaining || context.catalog.tables.ids(.publication).isEmpty { return }
     for part in changes.compactMap({ if case .change(let part) = $0.rows { part } else { nil } }) + [body] {
       if case .insert(let plan) = part, case .update = plan.onConflict { require(.update, of: plan.table) }

@@ -7,7 +7,7 @@ import Values
 
 extension StatementBinder {
   /// `SELECT f(…)` and `SELECT * FROM f(…)`, where the session runs the statements of `f`; nil for any other query.
-  mutating func bindRoutine(_ select: SelectSyntax) throws(SQLError) -> (RoutinePlan, [ResultColumn])? {
+  mutating func bindRoutine(_ select: SelectSyntax) throws(SQLError) -> (RoutinePlan<SelectPlan>, [ResultColumn])? {
     guard !isExplaining, let (call, alias, columnAliases, isTable) = select.onlyCall, call.isPlain,
       context.ownFunctions(named: call.name).contains(where: { $0.function.map(FunctionBody.isRoutine) ?? false })
     else { return nil }
@@ -30,7 +30,7 @@ extension StatementBinder {
   }
 
   /// `CALL`. It yields one row if the procedure has outputs.
-  mutating func bindCall(_ call: FunctionCallSyntax) throws(SQLError) -> (RoutinePlan, [ResultColumn]?) {
+  mutating func bindCall(_ call: FunctionCallSyntax) throws(SQLError) -> (RoutinePlan<SelectPlan>, [ResultColumn]?) {
     guard call.isPlain, let (own, plan) = try bindRoutine(call, isProcedure: true) else {
       var binder = self.binder(clause: "CALL arguments")
       var choice = FunctionChoice(for: call, among: [], in: context)
@@ -52,7 +52,7 @@ extension StatementBinder {
   }
 
   private mutating func bindRoutine(_ call: FunctionCallSyntax, isProcedure: Bool) throws(SQLError) -> (
-    OwnCall, RoutinePlan
+    OwnCall, RoutinePlan<SelectPlan>
   )? {
     subqueries = []
     var binder = self.binder(clause: "SELECT")

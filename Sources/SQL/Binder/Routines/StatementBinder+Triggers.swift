@@ -8,13 +8,13 @@ import Values
 
 extension StatementBinder {
   /// Notes whether the session runs functions for the statement's writes.
-  func noteTriggers(of body: StatementPlan.Body) {
+  func noteTriggers(of body: BoundStatement.Body) {
     if context.skipsTriggers { return }
     let parts = changes.compactMap { if case .change(let part) = $0.rows { part } else { nil } } + [body]
     if parts.contains(where: needsSession) { context.routineUse.note() }
   }
 
-  private func needsSession(_ body: StatementPlan.Body) -> Bool {
+  private func needsSession(_ body: BoundStatement.Body) -> Bool {
     switch body {
     case .insert(let plan):
       if case .update(let assignments, _) = plan.onConflict,
@@ -72,7 +72,7 @@ extension StatementBinder {
 
   /// The rule that turns `BEFORE UPDATE` triggers into assignments.
   /// - Returns: nil where the session has to fire a trigger before a row is written.
-  func inliningTriggers(_ direct: ChangePlan.Direct, of plan: ChangePlan) -> ChangePlan.Direct? {
+  func inliningTriggers(_ direct: DirectChange, of plan: BoundChange) -> DirectChange? {
     if context.skipsTriggers { return direct }
     let table = plan.table
     if table.hasTriggerBeforeUpdate, table.hasKey(among: plan.assignments.map(\.column)) { return nil }

@@ -17,7 +17,7 @@ struct ValueQueryPlanner {
   private var isPossible = true
 
   /// - Returns: nil for any other query, and where its value depends on more than its inputs and on settings.
-  static func expression(of subquery: SubqueryPlan) -> Expression? {
+  static func expression(of subquery: BoundSubquery) -> Expression? {
     let result: ValueQuery.Result
     switch subquery.kind {
     case .scalar: result = .scalar

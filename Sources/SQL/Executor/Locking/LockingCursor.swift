@@ -29,8 +29,8 @@ package final class LockingCursor: Operator, @unchecked Sendable {
 
   /// Opens a query, and finds its first rows without locking them.
   /// - Returns: nil where other reads lie above the locks. These need the snapshot for as long as rows come.
-  package init?(_ query: SelectPlan, _ executor: Executor, on thread: any Loop) async throws(SQLError) {
-    guard let node = query.tree?.root.topLock else { return nil }
+  package init?(_ query: PhysicalQuery, _ executor: Executor, on thread: any Loop) async throws(SQLError) {
+    guard let node = query.tree.root.topLock else { return nil }
     link = Link(to: node)
     self.thread = thread
     var own = executor
@@ -38,7 +38,7 @@ package final class LockingCursor: Operator, @unchecked Sendable {
     try await thread.compute { [own] () throws(SQLError) in try await self.open(query, own) }
   }
 
-  private func open(_ query: SelectPlan, _ executor: Executor) async throws(SQLError) {
+  private func open(_ query: PhysicalQuery, _ executor: Executor) async throws(SQLError) {
     let opened = try await executor.open(query)
     // Subqueries that run once come before the locks, and `LIMIT 0` never opens them.
     while link.locks == nil {

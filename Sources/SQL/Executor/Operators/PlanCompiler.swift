@@ -49,7 +49,7 @@ struct PlanCompiler {
       return Self.awaiting { executor, demand in
         ListedRows(await executor.rows(of: view, where: filter, as: node, demand))
       }
-    case .common(let table):
+    case .common(let table, _):
       let open = Self.awaiting { executor, demand throws(SQLError) in try await executor.open(table, demand) }
       return { run, context, demand throws(SQLError) in
         if case .memory(let rows)? = run.rows(of: table) { return ListedRows(rows) }
@@ -81,6 +81,11 @@ struct PlanCompiler {
             demand.bound, of: search, node.types, through: inputs[0], run, context)
           return if let found { ListedRows(found) } else { try inputs[1](run, context, demand) }
         }
+      }
+    case .adaptive(let plainRuns):
+      let inputs = try compileInputs(of: node)
+      return { run, context, demand throws(SQLError) in
+        try inputs[run.loopTables.countRun(of: node) <= plainRuns ? 0 : 1](run, context, demand)
       }
     case .exchange(let exchange):
       let compiled = try ExchangeOperator.Compiled(node, input: try compile(node.inputs[0]))
@@ -209,10 +214,12 @@ struct PlanCompiler {
     return { [merge] run, context, demand throws(SQLError) in
       var executor = try run.executor(context).counting(node)
       if !scan.isDivided { executor.hashes = nil }
-      if let rows = try lookups?.open(executor, run, demand) { return rows }
-      let own = merge == nil ? demand : Demand(sieves: demand.sieves)
-      let rows = TabletScan.open(scan, columns: columns, executor, own, proposed: run.proposedKeys)
-      return merge.map { GroupOperator(rows, $0, run, context) } ?? rows
+      let alone = { [executor] () -> any Operator in
+        let own = merge == nil ? demand : Demand(sieves: demand.sieves)
+        let rows = TabletScan.open(scan, columns: columns, executor, own, proposed: run.proposedKeys)
+        return merge.map { GroupOperator(rows, $0, run, context) } ?? rows
+      }
+      return try lookups?.open(executor, run, demand, alone: alone) ?? alone()
     }
   }
 
@@ -398,11 +405,11 @@ extension PlanNode {
   /// Whether it reads a table of WITH whose rows change with one of some parameters.
   fileprivate func readsCommonTable(withAnyOf parameters: Set<Int>) -> Bool {
     nodes.contains { node in
-      guard case .common(let table) = node.operation, table.isCorrelated else { return false }
-      return table.queries.compactMap(\.tree?.root).contains { root in
-        root.nodes.flatMap(\.expressions).contains { $0.reads(anyOf: parameters) }
-          || root.readsCommonTable(withAnyOf: parameters)
+      guard case .common(let table, _) = node.operation, table.isCorrelated, let root = table.query?.tree.root else {
+        return false
       }
+      return root.nodes.flatMap(\.expressions).contains { $0.reads(anyOf: parameters) }
+        || root.readsCommonTable(withAnyOf: parameters)
     }
   }
 }

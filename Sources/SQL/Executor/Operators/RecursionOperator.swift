@@ -7,7 +7,7 @@ import Values
 /// has none. It runs few steps ahead of its caller, so a LIMIT ends a recursion that has no end of its own.
 final class RecursionOperator: Operator {
   struct Compiled: Sendable {
-    let working: CommonTable
+    let working: KeptTable
     let isAll: Bool
     let types: [TypeKind]
     let first: Opener
@@ -24,6 +24,9 @@ final class RecursionOperator: Operator {
   private var rowsOfStep: RowKeeper
   private var rowsOfLastStep = KeptRows.memory([])
   private var yieldedCount = 0
+  /// The rows of the next batch. They stay while a step waits, so that a loop above can look up their partners together.
+  private var made: [Row] = []
+  private var madeBytes = 0
   /// What comes behind the rows that it has yielded last.
   private var held: Result<Step, SQLError>?
   /// The rows that UNION has met.
@@ -31,6 +34,7 @@ final class RecursionOperator: Operator {
   private var knownBytes = 0
   private let knownMemory: MemoryShare?
 
+  private static let batchRowsMin = 8
   private static let batchRowsMax = 1_024
   private static let batchBytesMax = 1 << 20
   /// What opening the recursive term counts as, in rows.
@@ -49,22 +53,24 @@ final class RecursionOperator: Operator {
   func next() throws(SQLError) -> Step {
     // A loop may have advanced another run of this recursion meanwhile.
     run.setWorkingRows(rowsOfLastStep, of: plan.working)
-    let wanted = runsAhead ? min(yieldedCount / 4 + 1, Self.batchRowsMax) : 1
-    var made: [Row] = []
-    var bytes = 0
-    while made.count < wanted, bytes < Self.batchBytesMax {
+    let wanted = runsAhead ? min(yieldedCount + Self.batchRowsMin, Self.batchRowsMax) : 1
+    gathering: while made.count < wanted, madeBytes < Self.batchBytesMax {
       let result = held.take() ?? Result { () throws(SQLError) in try advance() }
-      guard case .success(.rows(let rows)) = result else {
-        if made.isEmpty { return try result.get() }
-        if case .failure(let error) = result, !error.isOfValues { throw error }
+      switch result {
+      case .success(.rows(let rows)):
+        for row in rows { madeBytes += row.sizeEstimate }
+        made += rows
+      case .success(.end) where !made.isEmpty: break gathering
+      case .success(let step): return step
+      case .failure(let error):
+        guard error.isOfValues, !made.isEmpty else { throw error }
         held = result
-        break
+        break gathering
       }
-      for row in rows { bytes += row.sizeEstimate }
-      made += rows
     }
     yieldedCount += made.count
-    return .rows(made)
+    madeBytes = 0
+    return .rows(exchange(&made, with: []))
   }
 
   /// The next rows of a step, or why there are none.

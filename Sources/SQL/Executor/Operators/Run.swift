@@ -13,8 +13,7 @@ final class Run {
   /// Nil at a leader, whose budget bounds the rows.
   let limits: ExecutionLimits?
   private(set) lazy var lookups = Lookups()
-  /// By the addresses of their keys.
-  var hashedRows: [ObjectIdentifier: HashedRows] = [:]
+  private(set) lazy var loopTables = LoopTables()
   /// The document keys that a `nearest` operator proposes to the scan below it.
   var proposedKeys: [[UInt8]] = []
   /// The slots into which a scan at a leader unpacks stored rows. The next scan uses them again.
@@ -78,20 +77,21 @@ final class Run {
     change(&own)
     let part = Run(own)
     part.lookups = lookups
+    part.loopTables = loopTables
     part.proposedKeys = proposedKeys
     return part
   }
 
   /// The rows of a table of WITH, if all of them are there.
-  func rows(of table: CommonTable) -> KeptRows? { executor?.commonRows[table] ?? workingRows[ObjectIdentifier(table)] }
+  func rows(of table: KeptTable) -> KeptRows? { executor?.commonRows[table] ?? workingRows[ObjectIdentifier(table)] }
 
   /// At a leader, where all steps of a recursion share one run with its budget.
-  func setWorkingRows(_ rows: KeptRows, of working: CommonTable) {
+  func setWorkingRows(_ rows: KeptRows, of working: KeptTable) {
     if executor == nil { workingRows[ObjectIdentifier(working)] = rows }
   }
 
   /// For one step of a recursion. The tables of WITH inside its term get new rows, too.
-  func step(reading rows: KeptRows, as working: CommonTable) -> Run {
+  func step(reading rows: KeptRows, as working: KeptTable) -> Run {
     setWorkingRows(rows, of: working)
     return part { executor in
       executor.commonRows = CommonRows(around: executor.commonRows)

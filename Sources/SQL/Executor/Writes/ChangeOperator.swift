@@ -74,7 +74,7 @@ final class ChangeOperator: WriteOperator {
     if compiled.joinsLockedView { viewKeys = [] }
   }
 
-  private var plan: ChangePlan { _read { yield compiled.plan } }
+  private var plan: PhysicalChange { _read { yield compiled.plan } }
 
   func advance() async throws(SQLError) -> Bool {
     if run == nil { run = try await begin() }
@@ -278,7 +278,9 @@ final class ChangeOperator: WriteOperator {
     return operations
   }
 
-  private func clause(of planned: ChangePlan.Clause, _ programs: CompiledChange.Clause, _ operations: [RowOperation])
+  private func clause(
+    of planned: PhysicalChange.Clause, _ programs: CompiledChange.Clause, _ operations: [RowOperation]
+  )
     -> Clause
   {
     var clause = Clause(

@@ -12,7 +12,7 @@ package final class CompiledWrites: Sendable {
     case change(CompiledChange)
 
     /// Nil for what changes no rows.
-    init?(_ body: StatementPlan.Body) {
+    init?(_ body: PhysicalStatement.Body) {
       switch body {
       case .insert(let plan): self = .insert(CompiledInsert(plan))
       case .change(let plan): self = .change(CompiledChange(plan))
@@ -34,7 +34,7 @@ package final class CompiledWrites: Sendable {
   /// Nil for MERGE, and where its body changes no rows.
   package let tag: CommandTag?
 
-  package static func of(_ plan: StatementPlan) -> CompiledWrites { plan.program { CompiledWrites(plan) } }
+  package static func of(_ plan: PhysicalStatement) -> CompiledWrites { plan.program { CompiledWrites(plan) } }
 
   /// Whether the statement takes several steps for each of its rows, so that no leader can run it in one request.
   package func takesSteps(in catalog: CatalogSnapshot) -> Bool {
@@ -45,12 +45,12 @@ package final class CompiledWrites: Sendable {
     }
   }
 
-  private init(_ plan: StatementPlan) {
+  private init(_ plan: PhysicalStatement) {
     body = Part(plan.body)
     parts = plan.changes.map { if case .change(let body) = $0.rows { Part(body) } else { nil } }
     var named: Set<TableID> = []
     namedTwice = Set(plan.parts.compactMap(\.changedTable?.id).filter { !named.insert($0).inserted })
-    needsSnapshot = !plan.changes.isEmpty || plan.body.subqueries.readTables
+    needsSnapshot = !plan.changes.isEmpty || plan.body.subqueries.readTables()
     table = plan.body.changedTable?.id
     tag =
       switch body {
@@ -64,7 +64,7 @@ package final class CompiledWrites: Sendable {
 
 /// `INSERT` or `COPY`, ready for many executions.
 final class CompiledInsert: Sendable {
-  let plan: InsertPlan
+  let plan: PhysicalInsert
   let table: TableDescriptor
   let rows: RowMaker.Compiled
   /// The columns that `ON CONFLICT DO UPDATE` sets; nil without that clause.
@@ -79,7 +79,7 @@ final class CompiledInsert: Sendable {
   let fitsLeader: Bool
   let hasStableChecks: Bool
 
-  init(_ plan: InsertPlan) {
+  init(_ plan: PhysicalInsert) {
     self.plan = plan
     table = plan.table
     rows = RowMaker.Compiled(plan.table, subqueries: plan.subqueries)
@@ -114,7 +114,7 @@ final class CompiledChange: Sendable {
     /// Set for an update. The second program leaves out the values that the search has computed.
     let assignments: (all: AssignmentProgram.Compiled, afterSearch: AssignmentProgram.Compiled)?
 
-    init(_ clause: ChangePlan.Clause, of plan: ChangePlan) {
+    init(_ clause: PhysicalChange.Clause, of plan: PhysicalChange) {
       func compiled(_ assignments: [Assignment]) -> AssignmentProgram.Compiled {
         AssignmentProgram.Compiled(assignments, of: plan.table, plan.subqueries, behind: plan.width)
       }
@@ -130,7 +130,7 @@ final class CompiledChange: Sendable {
     }
   }
 
-  let plan: ChangePlan
+  let plan: PhysicalChange
   let table: TableDescriptor
   /// In the order in which their statement triggers fire.
   let kinds: [Kind]
@@ -142,7 +142,7 @@ final class CompiledChange: Sendable {
   /// Whether it is a join that changes a view as a table is changed.
   let joinsLockedView: Bool
 
-  init(_ plan: ChangePlan) {
+  init(_ plan: PhysicalChange) {
     self.plan = plan
     table = plan.table
     kinds = [TriggerDescriptor.Operation.insert, .update, .delete].compactMap { kind in
@@ -162,7 +162,7 @@ final class CompiledChange: Sendable {
   }
 }
 
-extension ChangePlan.Action {
+extension ChangeAction {
   var operation: TriggerDescriptor.Operation? {
     switch self {
     case .nothing: nil

@@ -14,7 +14,7 @@ import Values
 final class ConflictResolver {
   /// What follows from the plan.
   final class Compiled: Sendable {
-    private let plan: InsertPlan
+    private let plan: PhysicalInsert
     /// Those of the arbiter's constraints.
     fileprivate let names: [String]
     /// As in PostgreSQL, that is an error once a row has met no conflict in the keys before it.
@@ -26,7 +26,7 @@ final class ConflictResolver {
     private let known = Mutex<Arbiter?>(nil)
 
     /// Nil without `ON CONFLICT`.
-    init?(_ plan: InsertPlan) {
+    init?(_ plan: PhysicalInsert) {
       let width = 2 * plan.table.columns.count
       switch plan.onConflict {
       case .fail: return nil

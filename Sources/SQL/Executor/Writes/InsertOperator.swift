@@ -178,9 +178,9 @@ final class InsertOperator: WriteOperator {
   }
 }
 
-extension [SubqueryPlan] {
+extension [PhysicalSubquery] {
   /// The same where those in VALUES need not run before the statement: each row can ask for its own.
-  fileprivate var waitingForTheirRows: [SubqueryPlan] {
+  fileprivate var waitingForTheirRows: [PhysicalSubquery] {
     map { given in
       var subquery = given
       subquery.runsFirst = false

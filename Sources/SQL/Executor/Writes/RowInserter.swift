@@ -61,7 +61,7 @@ package final class RowInserter: @unchecked Sendable {
   package convenience init(into table: TableDescriptor, _ sources: [ColumnSource], _ executor: Executor)
     async throws(SQLError)
   {
-    let plan = InsertPlan(table: table, source: .values([sources]), onConflict: .fail)
+    let plan = PhysicalInsert(table: table, source: .values([sources]), onConflict: .fail)
     try await self.init(CompiledInsert(plan), executor, WriteOutput("COPY", executor.limits))
   }
 

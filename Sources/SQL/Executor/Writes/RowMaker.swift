@@ -13,7 +13,7 @@ package struct RowMaker: Sendable {
   final class Compiled: Sendable {
     fileprivate let table: TableDescriptor
     /// Those that the values read.
-    fileprivate let subqueries: [SubqueryPlan]
+    fileprivate let subqueries: [PhysicalSubquery]
     /// Whether a call among the values may change a setting, which a default in a later column may read.
     let hasOrderedCalls: Bool
     /// Whether two columns take numbers of one sequence. Each row then takes all of its numbers before the next.
@@ -21,7 +21,7 @@ package struct RowMaker: Sendable {
     /// Set for a table without a primary key.
     fileprivate let hasRowIDs: Bool
 
-    init(_ table: TableDescriptor, subqueries: [SubqueryPlan]) {
+    init(_ table: TableDescriptor, subqueries: [PhysicalSubquery]) {
       self.table = table
       self.subqueries = subqueries
       hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)

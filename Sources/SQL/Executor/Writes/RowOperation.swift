@@ -11,11 +11,11 @@ import Values
 final class RowOperation {
   /// A policy or a check option, compiled.
   struct Check: Sendable {
-    fileprivate let subject: RowCheck.Subject
+    fileprivate let subject: CheckedRow
     fileprivate let program: RowProgram.Compiled
     fileprivate let error: SQLError
 
-    init(_ check: RowCheck, of table: TableDescriptor) {
+    init(_ check: PhysicalCheck, of table: TableDescriptor) {
       subject = check.subject
       program = RowProgram.Compiled([check.condition], check.subqueries, behind: table.columns.count)
       error = check.error
@@ -33,7 +33,7 @@ final class RowOperation {
   /// False for `ON CONFLICT DO UPDATE`.
   var mayChangePartition = true
 
-  private let checks: [(subject: RowCheck.Subject, program: RowProgram, error: SQLError)]
+  private let checks: [(subject: CheckedRow, program: RowProgram, error: SQLError)]
   private let isStored: Bool
   /// Set for the action of a foreign key, which runs as the table's owner.
   let actionOwner: RoleID?
@@ -161,7 +161,7 @@ final class RowOperation {
     try await require(kind == .insert ? .inserted : .updated, of: written, isWritten: true)
   }
 
-  private func require(_ subject: RowCheck.Subject, of row: Row, isWritten: Bool) async throws(SQLError) {
+  private func require(_ subject: CheckedRow, of row: Row, isWritten: Bool) async throws(SQLError) {
     for check in checks where check.subject == subject && (check.error.state == .withCheckOptionViolation) == isWritten
     {
       if try await check.program.holds(for: row) { continue }

@@ -8,14 +8,14 @@ struct RowProgram {
   /// What a plan keeps of them.
   final class Compiled: Sendable {
     fileprivate let expressions: [Expression]
-    fileprivate let subqueries: [SubqueryPlan]
+    fileprivate let subqueries: [PhysicalSubquery]
     fileprivate let width: Int
     /// For each expression; nil where an execution has to fold a part of it, or to run a subquery.
     fileprivate let values: [CompiledExpression?]
     /// Set where all executions have the same steps.
     fileprivate let steps: [Step]?
 
-    init(_ expressions: [Expression], _ subqueries: [SubqueryPlan], behind width: Int) {
+    init(_ expressions: [Expression], _ subqueries: [PhysicalSubquery], behind width: Int) {
       self.expressions = expressions
       self.subqueries = subqueries
       self.width = width
@@ -41,7 +41,7 @@ struct RowProgram {
   private let evaluation: EvaluationContext
 
   /// - Parameter width: of the rows. The values of the subqueries stand behind these columns.
-  init(_ expressions: [Expression], _ subqueries: [SubqueryPlan], behind width: Int, _ executor: Executor) {
+  init(_ expressions: [Expression], _ subqueries: [PhysicalSubquery], behind width: Int, _ executor: Executor) {
     self.init(Compiled(expressions, subqueries, behind: width), executor)
   }
 
@@ -76,7 +76,7 @@ struct RowProgram {
 
   /// The subqueries that have no place yet, each behind those whose values it reads.
   private static func apply(
-    _ subqueries: [SubqueryPlan], readBy expressions: [Expression], at places: inout [Int: Int], behind width: Int,
+    _ subqueries: [PhysicalSubquery], readBy expressions: [Expression], at places: inout [Int: Int], behind width: Int,
     _ executor: Executor
   ) -> [AppliedSubquery] {
     var applied: [AppliedSubquery] = []
@@ -142,7 +142,7 @@ struct AssignmentProgram {
     fileprivate let columns: [Int]
     fileprivate let values: RowProgram.Compiled
 
-    init(_ assignments: [Assignment], of table: TableDescriptor, _ subqueries: [SubqueryPlan], behind width: Int) {
+    init(_ assignments: [Assignment], of table: TableDescriptor, _ subqueries: [PhysicalSubquery], behind width: Int) {
       let own = assignments.filter { !table.columns[$0.column].isGenerated }.sorted { $0.column < $1.column }
       columns = own.map(\.column)
       values = RowProgram.Compiled(own.map(\.value), subqueries, behind: width)

@@ -43,7 +43,7 @@ package final class WritingStatement: @unchecked Sendable {
   private(set) var isRowByRow: Bool
   /// Whether it has several parts that read or write.
   private(set) var hasParts = false
-  private var parts: [(table: CommonTable, rows: WrittenRows)] = []
+  private var parts: [(table: KeptTable, rows: WrittenRows)] = []
   private var changedKeys = SmallDictionary<TableID, ChangedKeys>()
   private var namedTwice: Set<TableID> = []
   private let limits: ExecutionLimits
@@ -84,7 +84,7 @@ package final class WritingStatement: @unchecked Sendable {
   }
 
   /// The rows of a table of WITH that changes data. Reading them runs the change.
-  func rows(of table: CommonTable) throws(SQLError) -> any Operator {
+  func rows(of table: KeptTable) throws(SQLError) -> any Operator {
     guard let part = parts.first(where: { $0.table === table })?.rows else {
       throw SQLError(.internalError, "WITH \(table.name) is read outside of its statement")
     }
@@ -93,7 +93,7 @@ package final class WritingStatement: @unchecked Sendable {
 
   /// Runs the statement in PostgreSQL's order: its body, which pulls rows from the changes of WITH; the rest of these, the last one
   /// first; and then the AFTER events.
-  fileprivate func execute(_ plan: StatementPlan, _ executor: Executor)
+  fileprivate func execute(_ plan: PhysicalStatement, _ executor: Executor)
     async throws(SQLError) -> WriteOutcome
   {
     let compiled = CompiledWrites.of(plan)
@@ -146,7 +146,7 @@ package struct WriteOutcome: Sendable {
 extension Executor {
   /// Runs a statement that changes rows.
   /// - Parameter thread: nil for a cheap statement, which stays on the caller's loop.
-  package func execute(_ plan: StatementPlan, on thread: (any Loop)?) async throws(SQLError) -> WriteOutcome {
+  package func execute(_ plan: PhysicalStatement, on thread: (any Loop)?) async throws(SQLError) -> WriteOutcome {
     guard let thread else { return try await writingStatement.execute(plan, self) }
     return try await thread.compute { () throws(SQLError) in
       try await writingStatement.execute(plan, self)

@@ -13,9 +13,9 @@ import Values
 struct ConditionOrder {
   private let values: KnownValues
   /// Those that the placeholders of bound conditions stand for.
-  private let subqueries: [SubqueryPlan]
+  private let subqueries: [BoundSubquery]
 
-  init(_ planning: Planning, subqueries: [SubqueryPlan] = []) {
+  init(_ planning: Planning, subqueries: [BoundSubquery] = []) {
     values = planning.values
     self.subqueries = subqueries
   }
@@ -84,7 +84,7 @@ struct ConditionOrder {
   }
 
   /// Infinite for a subquery that runs for each row, which keeps its place behind the other conditions.
-  func cost(of subquery: SubqueryPlan) -> Double {
+  func cost(of subquery: BoundSubquery) -> Double {
     guard subquery.isCall else {
       guard !subquery.isCorrelated, !subquery.hasEffects else { return .infinity }
       return subquery.comparison.map { cost(of: $0) } ?? 0

@@ -15,7 +15,7 @@ final class Relation {
     case filter([Expression])
     /// These four add columns to those of their input.
     case compute([Computed])
-    case call(SubqueryPlan, PlanColumn)
+    case call(BoundSubquery, PlanColumn)
     case window([(column: PlanColumn, call: WindowCall)])
     case expand([(column: PlanColumn, call: SetCall)])
     case join(Join)
@@ -252,7 +252,7 @@ final class Relation {
 
   /// Whether it reads a table of WITH whose rows depend on an outer row or on the step of a recursion.
   private(set) lazy var readsVaryingTable: Bool = {
-    if case .source(let source) = operation, case .common(let table) = source.operation { return table.varies }
+    if case .source(let source) = operation, case .common(let table, _) = source.operation { return table.varies }
     return inputs.contains(where: \.readsVaryingTable)
   }()
 
@@ -264,7 +264,7 @@ final class Relation {
 
   /// The same without the rows that a write in WITH returns.
   private var readsStoredRows: Bool {
-    if case .source(let source) = operation, case .common(let table) = source.operation, case .change = table.rows {
+    if case .source(let source) = operation, case .common(let table, _) = source.operation, case .change = table.rows {
       return false
     }
     return inputs.isEmpty ? readsTable : inputs.contains(where: \.readsStoredRows)
@@ -272,8 +272,8 @@ final class Relation {
 
   private lazy var hasOrderedCalls: Bool = {
     if case .call(let call, _) = operation, call.isOrderedCall { return true }
-    if case .source(let source) = operation, case .common(let table) = source.operation {
-      return table.queries.contains(where: \.hasOrderedCalls)
+    if case .source(let source) = operation, case .common(let table, _) = source.operation {
+      return table.query?.bound.hasOrderedCalls == true
     }
     return inputs.contains(where: \.hasOrderedCalls)
   }()

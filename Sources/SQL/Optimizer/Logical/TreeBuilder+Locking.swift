@@ -93,7 +93,7 @@ extension TreeBuilder {
   }
 }
 
-extension SubqueryPlan {
+extension BoundSubquery {
   /// Has all trees that read this subquery share one run of it, where a second one could give other rows.
   mutating func keepRowsIfVolatile() {
     guard !isCorrelated, !isCall, query.isVolatile || query.innermostLocking != nil else { return }

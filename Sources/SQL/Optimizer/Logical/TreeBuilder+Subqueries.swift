@@ -144,11 +144,11 @@ extension TreeBuilder {
     }
   }
 
-  func addInitValue(_ subquery: SubqueryPlan, as number: Int, to block: inout Block) {
+  func addInitValue(_ subquery: BoundSubquery, as number: Int, to block: inout Block) {
     block.values[.subquery(number)] = initValue(of: subquery, in: block)
   }
 
-  private func initValue(of subquery: SubqueryPlan, column: Int = 0, in block: Block) -> Expression {
+  private func initValue(of subquery: BoundSubquery, column: Int = 0, in block: Block) -> Expression {
     let rows = joining(subquery, column: column, to: .oneRow, in: block, isOfCondition: false)
     let parameter = planning.newParameter()
     initValues.append(InitValue(parameter: parameter, rows: rows))
@@ -205,7 +205,7 @@ extension TreeBuilder {
 
   /// A relation with the value of a subquery for each of its rows.
   private func joining(
-    _ subquery: SubqueryPlan, column: Int = 0, to left: Relation, in block: Block, isOfCondition: Bool,
+    _ subquery: BoundSubquery, column: Int = 0, to left: Relation, in block: Block, isOfCondition: Bool,
     behind awaited: Set<Int> = []
   ) -> Rows {
     if subquery.isCall {
@@ -267,7 +267,7 @@ extension TreeBuilder {
   }
 
   /// The rows of a subquery, and a join that gives them their parameters.
-  private func inner(_ subquery: SubqueryPlan, in block: Block) -> (Rows, Relation.Join) {
+  private func inner(_ subquery: BoundSubquery, in block: Block) -> (Rows, Relation.Join) {
     let readsPresent = subquery.isOfPolicy && planning.context.readsPast
     let outer = subquery.outer.map { OuterValue(parameter: $0.parameter, value: translated($0.value, in: block)) }
     let mark = initValues.count
@@ -318,12 +318,11 @@ extension SelectPlan {
   }
 
   fileprivate var readsVaryingTable: Bool {
-    if case .common(let table) = source, table.varies, table.inlined == nil { return true }
-    return inner.contains(where: \.readsVaryingTable)
+    containsQuery { if case .common(let table) = $0.source { table.varies && table.inlined == nil } else { false } }
   }
 }
 
-extension SubqueryPlan {
+extension BoundSubquery {
   /// Whether it is an `EXISTS` without `HAVING` that reads the outer row only outside of its FROM.
   fileprivate var isPlainExists: Bool {
     guard case .exists = kind else { return false }

@@ -22,7 +22,7 @@ final class TreeBuilder {
 
   let planning: Planning
   /// Plans a table of WITH that is computed once.
-  private let plan: (CommonTable) -> CommonTable
+  private let plan: (CommonTable) -> KeptTable
   /// What stands for parameters by which a subquery reads values that are the same for all its runs.
   var substitutes: [Int: Expression] = [:]
   var initValues: [InitValue] = []
@@ -33,7 +33,7 @@ final class TreeBuilder {
   /// What the barriers around the query at hand let its reader see of a table.
   private var visibility = NearLookup.Visibility.all
 
-  init(_ planning: Planning, planningTables plan: @escaping (CommonTable) -> CommonTable) {
+  init(_ planning: Planning, planningTables plan: @escaping (CommonTable) -> KeptTable) {
     self.planning = planning
     self.plan = plan
   }
@@ -213,7 +213,7 @@ final class TreeBuilder {
       return rowsInFrom(of: query)
     case .setOperation(let operation): return rows(of: operation)
     case .common(let table):
-      guard let query = table.inlined ?? table.rowOfValues else { return rows(ofKept: table) }
+      guard let query = table.inlined ?? table.rowOfValues else { return rows(ofKept: table, alias: alias) }
       guard query.isVolatile || query.callsVolatile || query.innermostLocking != nil else {
         return rowsInFrom(of: query)
       }
@@ -247,12 +247,12 @@ final class TreeBuilder {
     return Rows(relation: Relation(.source(source)), output: columns.map(\.value))
   }
 
-  private func rows(ofKept table: CommonTable) -> Rows {
+  private func rows(ofKept table: CommonTable, alias: String?) -> Rows {
     let planned = plan(table)
     let types = table.columns.map(\.type)
     // The step of a recursion is taken to be small.
-    guard let root = planned.queries.first?.tree?.root else {
-      return rows(.common(planned), types, count: planned.changedRowCount ?? 10)
+    guard let root = planned.query?.tree.root else {
+      return rows(.common(planned, alias: alias), types, count: planned.changedRowCount ?? 10)
     }
     let count = root.estimate.rows
     let facts = root.columns.map { column in
@@ -260,7 +260,7 @@ final class TreeBuilder {
       known.distinctCount = min(count, known.distinctCount ?? count)
       return known
     }
-    var kept = rows(.common(planned), types, facts.count == types.count ? facts : nil, count: count)
+    var kept = rows(.common(planned, alias: alias), types, facts.count == types.count ? facts : nil, count: count)
     guard case .recursion = table.rows, table.references == 1, root.onlyReads,
       case let expressions = root.nodes.flatMap(\.expressions), !expressions.contains(where: \.isVolatile),
       case .source(var source) = kept.relation.operation
@@ -314,12 +314,14 @@ extension CommonTable {
     else { return nil }
     return query
   }
+}
 
+extension KeptTable {
   /// The rows that a write in WITH is expected to return.
   fileprivate var changedRowCount: Double? {
     guard case .change(let body) = rows else { return nil }
     if case .insert(let plan) = body, case .values(let rows) = plan.source { return Double(rows.count) }
-    if case .change(let plan) = body { return plan.search.tree?.root.estimate.rows }
-    return body.queries.first?.tree?.root.estimate.rows
+    if case .change(let plan) = body { return plan.search.tree.root.estimate.rows }
+    return body.queries.first?.tree.root.estimate.rows
   }
 }

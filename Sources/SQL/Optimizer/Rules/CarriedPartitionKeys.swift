@@ -73,7 +73,7 @@ extension Relation {
   }
 }
 
-extension ChangePlan {
+extension BoundChange {
   /// Those of its conditions that give a column of the table a fixed value.
   var equalities: [Expression] {
     guard command != .merge else { return [] }

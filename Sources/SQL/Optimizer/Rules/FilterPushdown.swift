@@ -65,10 +65,15 @@ struct FilterPushdown: RewriteRule {
       return passing { $0.readsColumns || !relation.inputs.dropLast().contains(where: \.isVolatile) ? $0 : nil }
     case .sort, .readAhead, .present: return passing { $0 }
     case .limit: return passing { _ in nil }
-    case .unique(let columns): return passing { $0.reads(only: Set(columns)) ? $0 : nil }
+    case .unique(let columns):
+      let keys = relation.columns.filter { columns.contains($0.id) }.flatMap {
+        [$0.value] + relation.definitions(of: $0)
+      }
+      return passing { isDetermined($0, by: keys) ? $0 : nil }
     case .window(let calls):
-      let partitions = calls.map { Set($0.call.partition.compactMap { planning.column($0)?.id }) }
-      return passing { condition in partitions.allSatisfy(condition.reads(only:)) ? condition : nil }
+      return passing { condition in
+        calls.allSatisfy { isDetermined(condition, by: $0.call.partition) } ? condition : nil
+      }
     case .group(let group):
       let keys = group.keys.filter { !$0.value.isVolatile }.values
       let ids = Set(keys.keys)
@@ -102,6 +107,18 @@ struct FilterPushdown: RewriteRule {
     case .barrier: return push(conditions, throughBarrier: relation, everywhere: everywhere)
     case .join(let join): return push(conditions, into: join, of: relation, everywhere: everywhere)
     }
+  }
+
+  /// Whether a condition has one result for all rows that agree in some keys.
+  private func isDetermined(_ condition: Expression, by keys: [Expression]) -> Bool {
+    let computed = keys.filter {
+      !$0.operands.isEmpty && KeyPlanner.hasExactKeys($0.type.kind) && !$0.type.kind.equatesOtherBytes
+    }
+    let rest = condition.replacing { node in
+      let isKey = computed.contains { $0.isSame(as: node) && $0.type.kind.hasSameOrder(as: node.type.kind) }
+      return isKey ? .constant(.null, node.type) : nil
+    }
+    return rest.reads(only: Set(keys.compactMap { planning.column($0)?.id }))
   }
 
   private func push(_ conditions: [Expression], throughBarrier barrier: Relation, everywhere: Bool) -> Relation {
@@ -187,6 +204,17 @@ extension Expression {
     isLarger(than: 10_000) && !before.isLarger(than: 1_000)
       || isLarger(than: 200_000) && !before.isLarger(than: 200_000)
       || isDeeper(than: Self.depthMax / 2) && !before.isDeeper(than: Self.depthMax / 2)
+  }
+}
+
+extension Relation {
+  /// The expression that an operator below a sort computes for a column, if there is one.
+  fileprivate func definitions(of column: PlanColumn) -> [Expression] {
+    switch operation {
+    case .unique, .sort: input.definitions(of: column)
+    case .compute(let computed): computed.filter { $0.column.id == column.id }.map(\.value)
+    default: []
+    }
   }
 }
 

@@ -50,9 +50,9 @@ struct GuardingSubqueries {
   /// has no scan to take a condition from.
   /// - Parameter isRecheck: there any call guards, and also the conditions of joins, which need no hash table for one row.
   func apply(toLocking query: SelectPlan, isRecheck: Bool = false) -> SelectPlan {
-    func isGuard(_ subquery: SubqueryPlan) -> Bool { isRecheck ? subquery.isCall : subquery.isOrderedCall }
+    func isGuard(_ subquery: BoundSubquery) -> Bool { isRecheck ? subquery.isCall : subquery.isOrderedCall }
     guard query.subqueries.contains(where: isGuard), let all = query.filter?.conjuncts else { return query }
-    func asked(by condition: Expression) -> [SubqueryPlan] {
+    func asked(by condition: Expression) -> [BoundSubquery] {
       query.subqueries.asked(by: [condition]).map { query.subqueries[$0] }
     }
     let places = all.indices.filter { asked(by: all[$0]).allSatisfy(\.isCall) }

@@ -14,7 +14,8 @@ enum Rules {
   /// In the order in which they run. Conditions go down a second time, as those of subqueries have come up in between.
   private static var all: [any RewriteRule.Type] {
     [
-      FilterPushdown.self, Decorrelation.self, FilterPushdown.self, KnownValuesAsConstants.self, NearPartitions.self,
+      FilterPushdown.self, Decorrelation.self, ListedSubqueries.self, FilterPushdown.self, KnownValuesAsConstants.self,
+      NearPartitions.self,
       Pruning.self, LimitBelowWindow.self, LateSubqueries.self, LateRows.self,
     ]
   }
@@ -30,6 +31,7 @@ enum Rules {
       assert(
         TreeChecker.fault(in: rewritten, needing: needed) == nil,
         "after \(rule.name): \(TreeChecker.fault(in: rewritten, needing: needed) ?? "")")
+      planning.rewrites?.append(Rewrite(rule: rule.name, before: TreeOutline(tree), after: TreeOutline(rewritten)))
       return rewritten
     }
   }

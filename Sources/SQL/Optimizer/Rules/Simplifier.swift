@@ -10,6 +10,8 @@ import Values
 struct Simplifier {
   let planning: Planning
 
+  private static let listedColumnsMax = 32
+
   private var isOn: Bool { planning.context.optimizes && planning.context.settings.disabledRule != .knownValues }
 
   func conditions(_ given: [Expression]) -> [Expression] {
@@ -43,8 +45,23 @@ struct Simplifier {
         return expression.mapOperands(simplified)
       }
       return simplified(operands[0])
+    case .inList(let operand, let elements): return Self.equalities(of: operand, with: elements) ?? expression
     default: return expression
     }
+  }
+
+  /// `x = a OR x = b` for `x IN (a, b)`, so that each column may go by its index. Nil for a list without columns.
+  private static func equalities(of operand: Expression, with elements: [Expression]) -> Expression? {
+    let (columns, fixed) = elements.divided(by: \.readsColumns)
+    guard (1...listedColumnsMax).contains(columns.count), !operand.isLarger(than: 20),
+      KeyPlanner.hasExactKeys(operand.type.kind), !operand.type.kind.equatesOtherBytes
+    else { return nil }
+    var branches = fixed.isEmpty ? [] : [Expression.inList(operand, fixed)]
+    for column in columns {
+      guard let equality = try? FunctionCatalog.bindOperator("=", left: operand, right: column) else { return nil }
+      branches.append(equality)
+    }
+    return branches.count == 1 ? branches[0] : .or(branches)
   }
 
   private func replacing(_ choice: Expression, by branch: Expression) -> Expression {

@@ -170,8 +170,7 @@ struct JoinGraph {
     guard !keys.isEmpty, columns.count == unit.join.conditions.count, Set(columns.map(\.id)).count == columns.count,
       zip(keys, unit.join.conditions).allSatisfy({ key, test in test.operands.contains(where: key.right.isSame) })
     else { return }
-    let group = Relation.Group(keys: columns.map { .init(column: $0, value: $0.value) })
-    units[number].distinct = Relation(.group(group), [unit.relation])
+    units[number].distinct = planning.joinSides.distinct(columns, of: unit.relation)
     for condition in exchange(&units[number].join.conditions, with: []) { append(condition) }
   }
 

@@ -19,12 +19,12 @@ extension JoinKey {
     self.init(left: operands[1 - right], right: operands[right])
   }
 
-  /// Of an equality of a parameter and a value of the row that cannot fail; nil for any other condition.
-  init?(withOuterValue condition: Expression) {
+  /// Of an equality of a value of the outer row and a value of the row; nil for any other condition.
+  init?(withOuterValue condition: Expression, _ values: KnownValues) {
     let sides = condition.operands
-    guard condition.isEquality, !condition.mayFail, let right = sides.firstIndex(where: \.readsColumns),
-      !sides[right].containsParameter, case .parameter = sides[1 - right].withoutCast,
-      Self.areHashedAlike(sides[0].type.kind, sides[1].type.kind),
+    guard condition.isEquality, !condition.isVolatile, let right = sides.firstIndex(where: \.readsColumns),
+      !values.lacksParameter(of: sides[right]), !sides[1 - right].readsColumns,
+      values.lacksParameter(of: sides[1 - right]), Self.areHashedAlike(sides[0].type.kind, sides[1].type.kind),
       sides[0].type.kind.hasSameOrder(as: sides[1].type.kind) || !sides.contains(where: \.type.kind.equatesOtherBytes)
     else { return nil }
     self.init(left: sides[1 - right], right: sides[right])
@@ -62,12 +62,5 @@ extension JoinKey {
     let isWithin = Expression.and([try test(">=", range.lowerBound), try test("<=", range.upperBound - 1)])
     let fits = Expression.or([isWithin, try test("=", .min), try test("=", .max)])
     return .when([WhenClause(condition: fits, result: .cast(value, to: type, isExplicit: false))], otherwise: nil, type)
-  }
-}
-
-extension Expression {
-  /// The operand of a conversion that cannot fail; any other expression as it is.
-  fileprivate var withoutCast: Expression {
-    if case .cast(let operand, _, _) = self, !mapOperands({ .column(0, $0.type) }).mayFail { operand } else { self }
   }
 }

@@ -160,7 +160,9 @@ final class JoinSearch {
     var found: [(method: Method, estimate: Estimate)] = []
     if goal.order.isEmpty, hashSides[key] == nil { hashSides[key] = hashSide(of: step) }
     if case let side?? = hashSides[key] { found.append(hashJoin(from: way, with: side, rows: rows.joined)) }
-    if let loop = nestedLoop(from: way, by: step, rows: rows.joined, isOptional: !found.isEmpty) { found.append(loop) }
+    if let loop = nestedLoop(from: way, by: step, rows: rows.joined, beside: hashSides[key] ?? nil) {
+      found.append(loop)
+    }
     // One look-up by its keys costs little more than a scan at worst, whatever share of the rows the estimate has guessed.
     if way.rows <= 1, found.count == 2, case .hash(_, let join, _) = found[0].method, join.keys.isEmpty,
       case .loop(let inner, let loop) = found[1].method, !loop.parameters.isEmpty, planning.penalty(.nestedLoop) == 0,
@@ -287,11 +289,12 @@ final class JoinSearch {
 
   // MARK: Nested loops
 
-  /// - Parameter isOptional: whether the step has another method.
-  private func nestedLoop(from way: Way, by step: JoinGraph.Step, rows: Double, isOptional: Bool)
+  /// - Parameter other: the step's hash join, if it has one.
+  private func nestedLoop(from way: Way, by step: JoinGraph.Step, rows: Double, beside other: HashSide?)
     -> (method: Method, estimate: Estimate)?
   {
     if case .full = step.join.type { return nil }
+    let isOptional = other != nil
     let isCorrelated = !step.join.parameters.isEmpty
     // A second run would show.
     if step.relation.isVolatile, !isCorrelated, !step.join.conditions.isEmpty { return nil }
@@ -300,7 +303,7 @@ final class JoinSearch {
     {
       return nil
     }
-    let isOften = isCorrelated && !isOptional && way.rows * goal.share >= Self.manyRunsMin
+    let isOften = isCorrelated && other?.join.keys.isEmpty != false && way.rows * goal.share >= Self.manyRunsMin
     let key = StepKey(relation: ObjectIdentifier(step.relation), tested: step.tested, isOften: isOften)
     if loops[key] == nil {
       guard !isOptional || planning.mayCompare() else { return nil }
@@ -315,11 +318,7 @@ final class JoinSearch {
     // Perhaps no row asks for the only run, while a hash join always reads its right side.
     if loop.premise != nil, loop.parameters.isEmpty { runs *= 0.8 }
     // The left rows may be more than expected, and each would read the whole table.
-    if isOptional, !loop.parameters.isEmpty, let scan = inner.scan,
-      scan.access.searches[0].keys.isWhole(of: scan.access.table)
-    {
-      runs = max(runs, Self.wholeScansMin)
-    }
+    if isOptional, !loop.parameters.isEmpty, inner.readsAllRows { runs = max(runs, Self.wholeScansMin) }
     let run = inner.estimate.cost(of: loop.type.partnersWanted.map { Double($0) / inner.estimate.rows } ?? 1) + Cost.run
     // A scan takes the columns of a key to be independent. The join's estimate knows better.
     let unexpected =
@@ -335,23 +334,11 @@ final class JoinSearch {
     )
   }
 
-  /// The right side with the join's conditions, in which the left row's columns are parameters.
   /// - Returns: no path where none has the order.
   private func loop(for step: JoinGraph.Step, isOften: Bool, order: [OrderKey] = []) -> (inner: Path?, loop: NestedLoop)
   {
-    var loop = NestedLoop(step.join.type, step.join.parameters, premise: step.join.premise)
-    let conditions = step.join.conditions.map { condition in
-      condition.replacing { node in
-        guard case .column(let id, let type) = node, !step.relation.ids.contains(id) else { return nil }
-        if let known = loop.parameters.first(where: { $0.value.isSame(as: node) }) {
-          return .parameter(known.parameter, type)
-        }
-        loop.parameters.append(OuterValue(parameter: planning.newParameter(), value: node))
-        return .parameter(loop.parameters[loop.parameters.count - 1].parameter, type)
-      }
-    }
-    let (volatile, plain) = conditions.divided(by: \.isVolatile)
-    let relation = FilterPushdown(planning).push(plain, into: step.relation, everywhere: false).filtered(by: volatile)
+    let (relation, parameters) = planning.joinSides.repeating(step.relation, for: step.join, planning)
+    var loop = NestedLoop(step.join.type, parameters, premise: step.join.premise)
     let filtered = step.filter.isEmpty ? step.tested : []
     var own = Goal(columns: columns(of: step.unit, besides: filtered, keepsOwn: false))
     own.isRepeated = goal.isRepeated || !loop.parameters.isEmpty
@@ -368,7 +355,7 @@ final class JoinSearch {
     if case .quantified(_, let comparison, isAll: false) = loop.type, loop.parameters.isEmpty {
       loop.key = JoinKey(comparison, isOfRight: step.relation.ids.contains)
     }
-    if step.join.runsForEachRow || !volatile.isEmpty {
+    if step.join.runsForEachRow || step.join.conditions.contains(where: \.isVolatile) {
       loop.repetition = .inTurn
     } else if relation.callsSession || relation.isVolatile {
       loop.repetition = .sharedInTurn
@@ -418,6 +405,11 @@ final class JoinSearch {
 }
 
 extension PlanNode {
+  fileprivate var readsAllRows: Bool {
+    if case .adaptive = operation { return true }
+    return scan.map { $0.access.searches[0].keys.isWhole(of: $0.access.table) } ?? false
+  }
+
   /// A loop that calls one function of one column for each row, without a run for each; nil for any other.
   fileprivate var asExpansion: PlanNode? {
     guard case .nestedLoop(let loop) = operation, loop.type.isInner, loop.repetition == .each, loop.premise == nil,

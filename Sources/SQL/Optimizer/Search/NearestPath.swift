@@ -21,7 +21,8 @@ struct NearestPath {
     guard case .sort(let keys) = sorted.operation, limit.limit != nil, limit.ties == nil, let key = keys.first,
       !key.descending, !key.nullsFirst, planning.context.optimizes, planning.penalty(.indexScan) == 0,
       case .call(let function, let operands, let type) = sorted.input.expanded(OrderKey(key, in: sorted).value),
-      type.kind == .float8, operands.count == 2, Extension.owning(function.rawValue) != nil, !sorted.isVolatile,
+      [.float8, .float4].contains(type.kind), operands.count == 2, Extension.owning(function.rawValue) != nil,
+      !sorted.isVolatile,
       let side = operands.firstIndex(where: \.readsColumns), !operands[1 - side].readsColumns,
       let (scan, replacing) = sorted.input.site(of: operands[side])
     else { return nil }
@@ -29,12 +30,10 @@ struct NearestPath {
     let operand = scan.onTable(operands[side])
     let conditions = scan.conditionsOnTable
     let pruned = PartitionPruning(of: table, planning)(.conjunction(conditions))
+    let turned = side == 0 ? function : FunctionCatalog.commutator(of: function) ?? function
     let serving = table.indexes.filter { index in
-      guard index.nearest?.orderingOperator == FunctionCatalog.operatorName(of: function),
-        planning.catalog.canRead(index),
-        let key = index.keys.last?.expression.withoutRecord
-      else { return false }
-      return key.isEquivalent(to: operand) && table.index(index, hasRowsOf: pruned?.conjuncts ?? [])
+      index.orders(by: FunctionCatalog.operatorName(of: turned), of: operand) && planning.catalog.canRead(index)
+        && table.index(index, hasRowsOf: pruned?.conjuncts ?? [])
     }
     guard let index = serving.first(where: { $0.predicate != nil }) ?? serving.first else { return nil }
     let target = operands[1 - side]
@@ -77,6 +76,15 @@ struct NearestPath {
     let estimate = Estimate(rows: whole.estimate.rows, startup: cost, total: cost)
     return PlanNode(
       .nearest(plan), [first.yielding(columns), whole.yielding(columns)], columns: columns.map(\.column), estimate)
+  }
+}
+
+extension IndexDescriptor {
+  /// Whether it finds the rows with the least distance.
+  /// - Parameter name: the operator of the distance, with the operand on its left.
+  fileprivate func orders(by name: String?, of operand: Expression) -> Bool {
+    guard let nearest else { return ["<->", "<->>", "<->>>"].contains(name) && trigramKey(for: operand) != nil }
+    return nearest.orderingOperator == name && keys.last?.expression.withoutRecord.isEquivalent(to: operand) == true
   }
 }
 

@@ -85,7 +85,7 @@ final class Search {
     case .compute(let computed): return path(of: relation, computing: computed, goal)
     case .join: return JoinGraph(relation, planning).flatMap { JoinSearch($0, goal, self).best() }
     case .call(let call, let column):
-      return over(input(of: relation, goal), .call(call), adding: [column], cost: Cost.sessionCall)
+      return over(input(of: relation, goal), .call(call.asCall), adding: [column], cost: Cost.sessionCall)
     case .expand(let calls):
       return over(input(of: relation, goal), .expand(calls.map(\.call)), adding: calls.map(\.column), cost: 1)
     case .barrier: return input(of: relation, goal)

@@ -97,17 +97,16 @@ struct SkipPaths {
   }
 
   /// With the names that EXPLAIN shows.
-  private var workingTable: CommonTable {
+  private var workingTable: KeptTable {
     let stored = scan.table.columns
     let named = columns.map { column in
       let position = column.id - scan.firstID
       return ScopeColumn(
         name: stored.indices.contains(position) ? stored[position].name : "?column?", type: column.type)
     }
-    return CommonTable(
+    return KeptTable(
       name: scan.alias ?? scan.table.name, columns: named + [ScopeColumn(name: "seeks_left", type: .int8)],
-      rows: .working,
-      isMaterialized: true)
+      rows: .working)
   }
 
   private func rows(where conditions: [Expression]) -> Relation {

@@ -248,7 +248,9 @@ struct TableAccess {
   }
 
   private func seekCount(of keys: KeyPlan) -> Double {
-    keys.candidates.reduce(1) { count, candidate in
+    // The columns of one `ctid` belong together.
+    let ofAddresses = keys.candidates.compactMap(\.addresses).prefix(1).map(KeyPlan.Candidates.elements)
+    return (keys.candidates.filter { $0.addresses == nil } + ofAddresses).reduce(1) { count, candidate in
       switch candidate {
       case .values(let values): return count * Double(values.count)
       case .elements(let array):
@@ -339,8 +341,7 @@ struct TableAccess {
 
   /// A way that has the keys of all its rows before it reads one.
   private func gathering(_ path: IndexPath, entries: Double, seeks: Double, _ goal: Goal) -> Way {
-    // The runs of a loop cannot share the reads of terms.
-    let read = goal.isRepeated && path.ways.allSatisfy { $0.termCondition == nil } ? Cost.repeatedRead : Cost.read
+    let read = goal.isRepeated ? Cost.repeatedRead : Cost.read
     let startup = 2 * read + seeks * Cost.seek + entries * Cost.scanned + planning.penalty(.bitmapScan)
     let total = startup + entries * (Cost.fetch + Cost.of(written)) + rows * Cost.row
     return Way(

@@ -12,7 +12,7 @@ struct KnownValues {
   fileprivate static let bytesMax = 16 << 10
 
   /// - Parameter isGeneric: whether to ignore the values of all parameters.
-  init(_ context: EvaluationContext, of statement: StatementPlan, isGeneric: Bool) {
+  init(_ context: EvaluationContext, of statement: BoundStatement, isGeneric: Bool) {
     self.context = context
     self.isGeneric = isGeneric
     isKnown = statement.parametersKnownAtStart
@@ -20,7 +20,7 @@ struct KnownValues {
 
   func knows(parameter number: Int) -> Bool { !isGeneric && isSetAtStart(number) }
 
-  private func isSetAtStart(_ number: Int) -> Bool {
+  func isSetAtStart(_ number: Int) -> Bool {
     number < min(isKnown.count, context.parameters.count) && isKnown[number]
   }
 

@@ -162,7 +162,9 @@ struct Selectivity {
     // A condition behind a barrier.
     case .when(let clauses, .constant(.bool(false), _)?, _) where clauses.count == 1:
       return Selectivity(columns: columns, values: values, isBehindBarrier: true).part(clauses[0].result)
-    case .inSession(_, let inner): return part(inner)
+    // A test of a list, with a branch for the rare execution that lacks it.
+    case .when(let clauses, let otherwise?, _) where clauses.allSatisfy(isUnknownSwitch): return part(otherwise)
+    case .inSession(_, let inner), .isBool(let inner, expected: true): return part(inner)
     case .inList(let operand, let elements):
       if elements.count > Self.listedMax { return listed(operand, count: elements.count) }
       return min(1, elements.reduce(0) { $0 + equality(operand, values.value(of: $1)) })
@@ -189,6 +191,10 @@ struct Selectivity {
     }
     guard let tried = tried(condition) else { return guess(condition) }
     return tried.isRare ? min(tried.fraction, Self.rare) : tried.fraction
+  }
+
+  private func isUnknownSwitch(_ clause: WhenClause) -> Bool {
+    !clause.condition.readsColumns && !clause.result.readsColumns && values.isSetLater(clause.condition)
   }
 
   private func listed(_ operand: Expression, count: Int) -> Double { min(1, Double(count) * equality(operand, nil)) }

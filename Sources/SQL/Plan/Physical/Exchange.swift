@@ -21,7 +21,8 @@ extension PlanNode {
     case .values, .project, .hashJoin, .nestedLoop, .initPlan, .sort, .unique, .limit, .append, .window, .setOperation,
       .functions, .expand:
       true
-    case .routine, .systemView, .common, .hashed, .call, .lock, .nearest, .readAhead, .present, .exchange, .recursion:
+    case .routine, .systemView, .common, .hashed, .adaptive, .call, .lock, .nearest, .readAhead, .present, .exchange,
+      .recursion:
       false
     }
   }

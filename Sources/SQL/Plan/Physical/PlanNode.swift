@@ -47,13 +47,15 @@ package final class PlanNode: Sendable {
     /// The view may leave out rows that fail the filter, and need not.
     case systemView(VirtualTable, filter: Expression?)
     /// Rows that are computed once for the statement: a table of WITH, or a part of a loop that no outer row changes.
-    case common(CommonTable)
+    case common(KeptTable, alias: String? = nil)
     /// The rows of its first input, and then those of the second one for as long as that yields new ones. Each run of the second input
     /// reads the rows of the run before it as the `common` table `working`.
-    case recursion(working: CommonTable, isAll: Bool)
-    /// Finds rows of its `common` input by a hash table, which the runs of a loop share. The left keys read no row. Where memory does not
-    /// hold the table, all rows come.
+    case recursion(working: KeptTable, isAll: Bool)
+    /// Finds rows of its `common` input by a hash table, which the runs of a loop share. The left keys read no row. Rows with other keys
+    /// may come, too: all of them where memory does not hold the table.
     case hashed([JoinKey])
+    /// Two plans for the same rows inside of a loop. The first runs take the first input, and all later ones the second.
+    case adaptive(plainRuns: Int)
     /// Computes one expression for each of its columns.
     case project(filter: Expression?, [Expression])
     /// Its inputs are the left and the right side.
@@ -61,7 +63,7 @@ package final class PlanNode: Sendable {
     /// Runs its second input for each row of the first, and keeps the order of these rows.
     case nestedLoop(NestedLoop)
     /// Adds the value of a function of the session to each row.
-    case call(SubqueryPlan)
+    case call(PhysicalSubquery)
     /// Each input but the last yields one value, which becomes a parameter of the inputs behind it.
     case initPlan(parameters: [Int])
     /// Yields the keys of each group, and then its aggregates.
@@ -120,8 +122,8 @@ package final class PlanNode: Sendable {
   package var onlyReads: Bool {
     switch operation {
     case .call, .routine, .lock: false
-    case .common(let table):
-      if case .change = table.rows { false } else { table.queries.allSatisfy { $0.tree?.root.onlyReads == true } }
+    case .common(let table, _):
+      if case .change = table.rows { false } else { table.query?.tree.onlyReads ?? true }
     default: inputs.allSatisfy(\.onlyReads)
     }
   }
@@ -146,7 +148,7 @@ package final class PlanNode: Sendable {
     case .limit(let limit): [limit.limit, limit.offset].compactMap { $0 }
     case .nearest(let search): [search.target]
     case .systemView, .common, .initPlan, .sort, .unique, .append, .setOperation, .lock, .readAhead, .present,
-      .exchange, .recursion:
+      .exchange, .recursion, .adaptive:
       []
     }
   }

@@ -42,7 +42,7 @@ extension QueryTree {
 
 extension ByteWriter {
   /// - Parameter around: the working tables of the recursions above it. Their places in this list name them.
-  fileprivate mutating func write(_ node: PlanNode, for runner: QueryTree.Runner, within around: [CommonTable] = []) {
+  fileprivate mutating func write(_ node: PlanNode, for runner: QueryTree.Runner, within around: [KeptTable] = []) {
     var workingTables = around
     if case .recursion(let working, _) = node.operation { workingTables.append(working) }
     writeArray(node.columns) { $0.write($1) }
@@ -76,9 +76,9 @@ extension ByteWriter {
     }
   }
 
-  private mutating func write(_ operation: PlanNode.Operation, _ workingTables: [CommonTable]) {
+  private mutating func write(_ operation: PlanNode.Operation, _ workingTables: [KeptTable]) {
     switch operation {
-    case .routine, .systemView, .hashed, .call, .lock, .nearest, .readAhead, .present, .exchange:
+    case .routine, .systemView, .hashed, .adaptive, .call, .lock, .nearest, .readAhead, .present, .exchange:
       write(UInt8(0))
     case .scan(let scan):
       write(UInt8(1))
@@ -150,7 +150,7 @@ extension ByteWriter {
     case .window(let calls):
       write(UInt8(15))
       writeArray(calls) { $1.write(to: &$0) }
-    case .common(let table):
+    case .common(let table, _):
       guard let place = workingTables.lastIndex(where: { $0 === table }) else { return write(UInt8(0)) }
       write(UInt8(16))
       writeCount(place)
@@ -287,7 +287,7 @@ private struct PlanDecoder {
   var parameterCount = 0
   var depth = 0
   /// Those that were read, and whose recursions have yet to come.
-  var workingTables: [Int: CommonTable] = [:]
+  var workingTables: [Int: KeptTable] = [:]
 
   mutating func node() throws(CodingError) -> PlanNode {
     let columns = try list { decoder throws(CodingError) in try decoder.column() }
@@ -394,8 +394,8 @@ private struct PlanDecoder {
     }
   }
 
-  private mutating func workingTable(at place: Int) -> CommonTable {
-    let table = workingTables[place] ?? CommonTable(name: "", columns: [], rows: .working, isMaterialized: true)
+  private mutating func workingTable(at place: Int) -> KeptTable {
+    let table = workingTables[place] ?? KeptTable(name: "", columns: [], rows: .working)
     workingTables[place] = table
     return table
   }

@@ -12,12 +12,15 @@ package final class QueryTree: Sendable {
   package var readsInSteps: Bool { readCount > 1 }
   /// Whether it needs that snapshot before its first read. A leader may find and lock the rows of a `lockedScan` in one request.
   package let beginsWithSnapshot: Bool
+  /// As for its root.
+  package let onlyReads: Bool
   private let readCount: Int
   private let compiled = Mutex<(any Sendable)?>(nil)
 
   package init(_ root: PlanNode, parameterCount: Int) {
     self.root = root
     self.parameterCount = parameterCount
+    onlyReads = root.onlyReads
     readCount = Self.readCount(of: root)
     beginsWithSnapshot = readCount > 1 && Self.lockedScan(of: root) == nil
   }
@@ -34,9 +37,8 @@ package final class QueryTree: Sendable {
   private static func readCount(of node: PlanNode) -> Int {
     switch node.operation {
     case .scan(let scan): return if case .index = scan.access { 2 } else { 1 }
-    case .common(let table):
-      let count = table.queries.reduce(0) { $0 + ($1.tree?.readCount ?? 0) }
-      return count > 0 ? 2 : 0
+    case .common(let table, _):
+      return table.query?.tree.readCount ?? 0 > 0 ? 2 : 0
     case .exchange: return 2
     case .lock where LockedScan(node) != nil: return readCount(of: node.inputs[0])
     default:

@@ -21,7 +21,7 @@ package struct ReadScope {
   /// Sorted and disjoint.
   package var keys: [KeyRange] { ranges.merged }
 
-  package init(of given: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext) {
+  package init(of given: PhysicalStatement, in catalog: CatalogSnapshot, _ context: EvaluationContext) {
     let statement = if case .explain(let plan) = given.body { plan.statement } else { given }
     self.catalog = catalog
     self.context = context
@@ -30,7 +30,7 @@ package struct ReadScope {
     add(statement.body)
   }
 
-  private mutating func add(_ body: StatementPlan.Body) {
+  private mutating func add(_ body: PhysicalStatement.Body) {
     for query in body.queries { add(query) }
     if case .change(let plan) = body, let direct = plan.direct { add(TableScan.Access(direct.rows, of: plan.table)) }
     if case .insert(let plan) = body, !plan.arbiter.indexes.isEmpty {
@@ -39,20 +39,20 @@ package struct ReadScope {
     }
   }
 
-  private mutating func add(_ table: CommonTable) {
+  private mutating func add(_ table: KeptTable) {
     guard commonTables.insert(ObjectIdentifier(table)).inserted else { return }
-    for query in table.queries { add(query) }
+    if let query = table.query { add(query) }
     if case .change(let body) = table.rows { add(body) }
   }
 
-  private mutating func add(_ query: SelectPlan) {
-    for node in query.tree?.root.nodes ?? [] {
+  private mutating func add(_ query: PhysicalQuery) {
+    for node in query.tree.root.nodes {
       switch node.operation {
       // The `nearest` operator has the partitions of a proposed scan.
       case .scan(let scan) where !scan.isProposed:
         add(scan.access)
         if let keys = scan.fallback?.keys { add(TableScan.Access.table(scan.access.table, keys)) }
-      case .common(let table): add(table)
+      case .common(let table, _): add(table)
       case .nearest(let search):
         add([search.table, catalog.tables[search.index.relation]].compactMap { $0 }, in: search.keys)
       default: break

@@ -13,7 +13,7 @@ enum CursorCommands {
     }
     try await open(
       cursor, parameters: execution.executor.evaluation.parameters, like: execution.statement,
-      given: execution.plan.parameterTypes, in: session, sink: sink)
+      given: execution.bound.parameterTypes, in: session, sink: sink)
   }
 
   /// - Parameter outer: the statement that has the cursor's query.
@@ -35,11 +35,11 @@ enum CursorCommands {
       return statement
     }
     let (begun, current) = try await session.beginQuery(of: cursor, statement, parameters: parameters)
-    try ForeignScan.refuseAddresses(among: begun.plan.columns ?? [], ofCursor: cursor.name, session.settings)
-    guard begun.plan.changes.isEmpty else {
+    try ForeignScan.refuseAddresses(among: begun.bound.columns ?? [], ofCursor: cursor.name, session.settings)
+    guard begun.bound.changes.isEmpty else {
       throw SQLError(.featureNotSupported, "DECLARE CURSOR must not contain data-modifying statements in WITH")
     }
-    guard begun.plan.columns != nil,
+    guard begun.bound.columns != nil,
       case .rows(let rows, let columns, _, _) = try await StatementRun.start(begun, in: session, sink: sink)
     else {
       throw SQLError("42P11", "cannot open a statement without rows as cursor")

@@ -53,7 +53,7 @@ extension SQLSession {
     try options.requireNamedColumns(among: plan.columns.map(\.name))
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)
     let query = execution.anew(
-      with: StatementPlan(
+      with: BoundStatement(
         body: .select(plan), parameterTypes: [], userParameterCount: 0, slots: slots, columns: nil, isReusable: false))
     if !slots.isEmpty { query.executor.beginning = writtenSoFar }
     query.executor = try await SlotValues.filled(query, in: self, sink: sink)

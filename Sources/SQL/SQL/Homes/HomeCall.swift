@@ -72,7 +72,7 @@ struct HomeCall {
     let outcome: HomeOutcome
     do throws(SQLError) { outcome = try await data.run(statement) } catch {
       // A function may have a handler for the deadlock, and meets it again here.
-      guard error.state == .deadlockDetected, execution.plan.runsRoutines else { throw error }
+      guard error.state == .deadlockDetected, execution.bound.runsRoutines else { throw error }
       try await data.rollback(to: mark)
       return nil
     }
@@ -92,14 +92,14 @@ struct HomeCall {
       session.profile.flatMap { $0.changeCount == session.settings.changeCount ? $0 : nil }
       ?? SessionProfile(session.facts, session.settings)
     session.profile = profile
-    let form = execution.statement.form ?? StatementForm.encoded(execution.statement, execution.plan)
+    let form = execution.statement.form ?? StatementForm.encoded(execution.statement, execution.bound)
     execution.statement.form = form
     var sent = SentStatement(
       login: profile.login, ownSettings: profile.ownSettings, form: form,
       parameters: execution.evaluation.parameters,
       characteristics: session.settings.currentCharacteristics, transactionTime: session.transaction?.startTime ?? 0,
       statementTime: session.statementTime)
-    if execution.plan.runsRoutines, session.runningPortal?.clientText.utf8.count ?? 0 <= StatementCache.textBytesMax {
+    if execution.bound.runsRoutines, session.runningPortal?.clientText.utf8.count ?? 0 <= StatementCache.textBytesMax {
       if session.clientFacts.isEmpty { session.clientFacts = Self.askedFacts.dropLast().map { session.value(of: $0) } }
       sent.facts = session.clientFacts + [session.value(of: .query)]
     }

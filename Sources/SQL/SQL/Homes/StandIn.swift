@@ -43,7 +43,7 @@ final class StandIn {
       execution.statement.catalogVersion == borrowed.lendersCatalogVersion,
       let transaction = session.transaction
     else { return nil }
-    let boundPlan = execution.plan
+    let boundPlan = execution.bound
     let sink = RowSink(noticeBytesMax: Self.reportBytesMax)
     isAlone = borrowed.isAlone
     let settingBytes = session.settings.bytes
@@ -74,7 +74,7 @@ final class StandIn {
       borrowed.mayCommitHere && bytes.count <= Self.loggedBytesMax
       && mayLog(report, of: boundPlan, in: data.catalog)
     // EXPLAIN ANALYZE has to show the cost of a commit over several tablets.
-    if case .explain = execution.plan.body, borrowed.isAlone, !borrowed.mayCommitHere { return nil }
+    if case .explain = boundPlan.body, borrowed.isAlone, !borrowed.mayCommitHere { return nil }
     return HomeReply(bytes, commits: commits)
   }
 
@@ -91,7 +91,7 @@ final class StandIn {
   }
 
   /// Notifications take their turn at the gateway before the commit. And a rule may keep values of other tables off this tablet's disks.
-  private func mayLog(_ report: StatementReport, of plan: StatementPlan, in catalog: CatalogSnapshot) -> Bool {
+  private func mayLog(_ report: StatementReport, of plan: BoundStatement, in catalog: CatalogSnapshot) -> Bool {
     guard report.failure == nil, report.messages.isEmpty else { return false }
     if catalog.tablespaces.isEmpty { return true }
     return report.notices.isEmpty && (report.rows.isEmpty || plan.returnsOnlyItsRows)
@@ -113,7 +113,7 @@ final class StandIn {
     session.admission?.queryLoop.beginStatement()
     session.transaction?.join(data)
     let execution = try await session.begin(try statement(of: sent.form, session), parameters: sent.parameters)
-    let plan = execution.plan
+    let plan = execution.bound
     guard plan.writes, plan.userParameterCount + plan.slots.count == sent.parameters.count else {
       throw SQLError.needsGateway
     }
@@ -181,7 +181,7 @@ final class StandIn {
   }
 }
 
-extension StatementPlan {
+extension BoundStatement {
   /// Whether all that it returns follows from its parameters and from the rows that it changes.
   fileprivate var returnsOnlyItsRows: Bool {
     guard changes.isEmpty, slots.isEmpty else { return false }

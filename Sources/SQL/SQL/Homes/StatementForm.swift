@@ -6,7 +6,7 @@ import Values
 
 /// What another node needs to bind a statement as its session has. With the same catalog and settings, it gets the same parameters.
 enum StatementForm {
-  static func encoded(_ statement: CachedStatement, _ plan: StatementPlan) -> [UInt8] {
+  static func encoded(_ statement: CachedStatement, _ plan: BoundStatement) -> [UInt8] {
     var writer = ByteWriter()
     writer.write(statement.statement.text)
     writer.writeOptional(statement.lifted?.mask) { writer, mask in writer.writeArray(mask) { $0.write($1) } }

@@ -20,7 +20,7 @@ enum Descriptions {
   }
 
   private static func description(
-    of found: CachedStatement, named name: String, as long: StatementPlan?, _ session: isolated SQLSession
+    of found: CachedStatement, named name: String, as long: BoundStatement?, _ session: isolated SQLSession
   ) throws(SQLError) -> StatementDescription {
     let (statement, lifted) = try session.texts.preparedStatement(found, named: name, in: session)
     if statement.isEmpty { return StatementDescription(parameterTypes: [], columns: nil) }
@@ -37,7 +37,7 @@ enum Descriptions {
   }
 
   /// FETCH has the columns of its cursor, and EXECUTE those of its prepared statement.
-  static func columns(of statement: CachedStatement, _ plan: StatementPlan, in session: isolated SQLSession)
+  static func columns(of statement: CachedStatement, _ plan: BoundStatement, in session: isolated SQLSession)
     throws(SQLError) -> [ResultColumn]?
   {
     guard statement.kind == .other else { return plan.columns }

@@ -21,7 +21,7 @@ enum PortalBinding {
   }
 
   private static func addPortal(
-    _ bind: BindRequest, of found: CachedStatement, as long: StatementPlan?, _ session: isolated SQLSession
+    _ bind: BindRequest, of found: CachedStatement, as long: BoundStatement?, _ session: isolated SQLSession
   ) throws(SQLError) {
     let (statement, lifted) = try session.texts.preparedStatement(found, named: bind.statement, in: session)
     try session.requireNotFailed(statement)

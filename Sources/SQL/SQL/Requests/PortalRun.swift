@@ -41,7 +41,7 @@ final class PortalRun {
 
   // MARK: The statement
 
-  private func start(as long: StatementPlan?, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
+  private func start(as long: BoundStatement?, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
     let execution = try session.begin(portal.statement, as: long, parameters: portal.parameters)
     guard !isOfQuery, portal.sentText != nil, !session.mayUseLiftedPlans || !session.isCurrent(portal.statement) else {
       return try run(execution, session)

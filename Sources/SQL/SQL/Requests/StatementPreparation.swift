@@ -77,7 +77,7 @@ struct StatementPreparation {
     }
   }
 
-  private func store(_ statement: CachedStatement, as long: StatementPlan?, _ session: isolated SQLSession)
+  private func store(_ statement: CachedStatement, as long: BoundStatement?, _ session: isolated SQLSession)
     throws(SQLError)
   {
     if long == nil, !statement.isEmpty { _ = try session.plan(of: statement) }

@@ -12,7 +12,8 @@ import Values
 /// Calls of functions and procedures: what surrounds their statements.
 extension SQLSession {
   /// A statement that is one call.
-  func run(_ plan: RoutinePlan, _ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult
+  func run(_ plan: RoutinePlan<SelectPlan>, _ execution: Execution, sink: any ResultSink) async throws(SQLError)
+    -> StatementResult
   {
     let function = plan.call.function
     let mayEndTransaction = function.traits.isProcedure && allowsTransactionEnd
@@ -21,15 +22,18 @@ extension SQLSession {
     if plan.arguments.isRowOfValues {
       arguments = try await executor.row(of: plan.arguments, computingOn: queryLoop)
     } else {
+      guard case .routine(let planned) = try await optimize(execution).plan.body else {
+        throw SQLError(.internalError, "a statement that is no call")
+      }
       let data = try beginData()
       try await data.fixSnapshot()
       if !routines.keepsSnapshot { data.beginStatement() }
       executor.transaction = data
       arguments =
-        try await executor.all(of: QueryDriver(plan.arguments, executor, on: queryLoop).rows, "A call")
+        try await executor.all(of: QueryDriver(planned.arguments, executor, on: queryLoop).rows, "A call")
         .first ?? []
     }
-    let (yieldsFields, width) = (plan.yieldsFields, execution.plan.columns?.count ?? 0)
+    let (yieldsFields, width) = (plan.yieldsFields, execution.bound.columns?.count ?? 0)
     let caller = CallingStatement(of: executor, in: catalog)
     let rows = try await rows(
       of: plan.call, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink
@@ -38,7 +42,7 @@ extension SQLSession {
       return if case .record(let row) = result { row.values } else { Row(nulls: width) }
     }
     if transaction?.data != nil { transaction?.noteStatement() }
-    guard let columns = execution.plan.columns else { return .command(tag: "CALL") }
+    guard let columns = execution.bound.columns else { return .command(tag: "CALL") }
     return .rows(rows.reader, columns: columns, function.traits.isProcedure ? .call : .select, count: nil)
   }
 
@@ -147,7 +151,7 @@ extension SQLSession {
   func renewSnapshot(of frame: RoutineFrame, for execution: Execution) {
     let catalog = catalog
     guard let then = frame.catalogOfSnapshot, then !== catalog, let data = transaction?.data,
-      execution.plan.tables
+      execution.bound.tables
         .contains(where: { then.tables[$0.id]?.version != $0.version })
     else { return }
     if frame.snapshot == .ofCaller { frame.entry?.resumeCaller = data.suspendStatement() }

@@ -7,7 +7,7 @@ import Values
 
 // The parameters and formats of a Bind message.
 
-extension StatementPlan {
+extension BoundStatement {
   /// - Parameter name: of the prepared statement, for errors.
   /// - Parameter lifted: the values of literals, where the parameters stand for these and the client knows of none.
   func values(

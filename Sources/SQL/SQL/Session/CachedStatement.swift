@@ -21,7 +21,7 @@ final class CachedStatement {
   /// Set where it stands for many texts. It is never planned anew.
   private(set) var lifted: LiftedPlan?
   private(set) lazy var normalized = NormalizedStatement(statement.text)
-  private(set) var plan: StatementPlan?
+  private(set) var plan: BoundStatement?
   /// How long it took to bind it.
   private(set) var bindingNanoseconds: UInt64 = 0
   private var plans = PlanCache<PlannedStatement>()
@@ -96,7 +96,7 @@ final class CachedStatement {
     in context: @autoclosure () -> BindingContext, catalogVersion: UInt64, viewOf: TransactionID?,
     settingsGeneration: Int, clock: any Clock,
     by make: (_ given: [SQLType], BindingContext) throws(SQLError) -> BoundPlan
-  ) throws(SQLError) -> StatementPlan {
+  ) throws(SQLError) -> BoundStatement {
     if let plan, lifted != nil || isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
     let start = clock.monotonicNanoseconds()
     var context = context()
@@ -156,12 +156,12 @@ final class CachedStatement {
     return given
   }
 
-  private func requireSameColumns(as new: StatementPlan) throws(SQLError) {
+  private func requireSameColumns(as new: BoundStatement) throws(SQLError) {
     if isPrepared, let plan, !plan.yieldsSameColumns(as: new) { throw .changedResult }
   }
 
   static func bind(_ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext)
-    throws(SQLError) -> StatementPlan
+    throws(SQLError) -> BoundStatement
   {
     let plan = try StatementBinder.plan(statement, given: given, context: context)
     if context.arguments == nil { try plan.columns?.requireSendable() }
@@ -172,7 +172,7 @@ final class CachedStatement {
       var inner = statement
       inner.syntax = cursor.query
       let query = try bind(inner, given: given, context: context)
-      return StatementPlan(
+      return BoundStatement(
         body: plan.body, parameterTypes: Array(query.parameterTypes.prefix(query.userParameterCount)),
         userParameterCount: query.userParameterCount, slots: [], columns: nil, isReusable: query.isReusable)
     case .createTableAs:
@@ -206,13 +206,13 @@ final class CachedStatement {
   }
 
   /// - Parameter bound: an execution's. The statement may have been bound anew since.
-  func planned(_ bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext)
+  func planned(_ bound: BoundStatement, _ evaluation: EvaluationContext, in context: PlanningContext)
     -> PlannedStatement?
   {
     bound === plan ? plans.entry(for: bound, evaluation, in: context) : nil
   }
 
-  func keep(_ planned: PlannedStatement, for made: NewPlan, of bound: StatementPlan) {
+  func keep(_ planned: PlannedStatement, for made: NewPlan, of bound: BoundStatement) {
     readsInSteps = readsInSteps || planned.plan.readsInSteps
     if bound === plan { plans.keep(planned, for: made) }
   }
@@ -252,8 +252,8 @@ private struct LiteralFormat: Equatable {
   }
 }
 
-extension StatementPlan {
-  func yieldsSameColumns(as other: StatementPlan) -> Bool {
+extension BoundStatement {
+  func yieldsSameColumns(as other: BoundStatement) -> Bool {
     guard let columns, let others = other.columns else { return (columns == nil) == (other.columns == nil) }
     return columns.elementsEqual(others) { $0.type == $1.type && $0.name.utf8.elementsEqual($1.name.utf8) }
   }

@@ -15,7 +15,7 @@ struct PlanBasis: Sendable {
 
 /// A plan as the binder has made it.
 struct BoundPlan: Sendable {
-  let plan: StatementPlan
+  let plan: BoundStatement
   /// Nil where it holds for one version of the catalog.
   var basis: PlanBasis?
 }

@@ -75,7 +75,7 @@ final class Portals {
   ///
   /// So are those of a cursor that looks up rows by an index, where the statement is to see a newer snapshot: the transaction holds
   /// the history of its latest snapshot only.
-  func keepRows(from plan: StatementPlan, in data: (any Transaction)?) async throws(SQLError) {
+  func keepRows(from plan: BoundStatement, in data: (any Transaction)?) async throws(SQLError) {
     let writes = if case .select = plan.body { false } else { plan.writes }
     try await keepRows(in: data, writing: writes)
   }

@@ -21,7 +21,7 @@ extension SQLSession {
   }
 
   /// - Returns: as `planIfLong`.
-  func awaitPlan(of statement: CachedStatement) async throws(SQLError) -> StatementPlan? {
+  func awaitPlan(of statement: CachedStatement) async throws(SQLError) -> BoundStatement? {
     try await requireCurrentCatalog(for: statement)
     return try await planIfLong(statement)
   }
@@ -55,7 +55,7 @@ extension SQLSession {
   }
 }
 
-extension StatementPlan {
+extension BoundStatement {
   var readsCatalog: Bool {
     let namesSequence = slots.contains { slot in
       switch slot {
@@ -75,14 +75,14 @@ extension StatementPlan {
 
 extension SelectPlan {
   fileprivate var readsCatalog: Bool {
-    let isOwn =
-      switch source {
+    containsQuery { query in
+      switch query.source {
       case .table: true
       // What a node knows of the cluster is wanted just when something is wrong.
       case .view(let view): view.schema != "sys"
       case .nothing, .functions, .values, .subquery, .joined, .setOperation, .common: false
       }
-    return isOwn || inner.contains(where: \.readsCatalog)
+    }
   }
 }
 

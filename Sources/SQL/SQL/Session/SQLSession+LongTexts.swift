@@ -24,12 +24,12 @@ extension SQLSession {
     }
   }
 
-  func plan(ofAnyLength statement: CachedStatement) async throws(SQLError) -> StatementPlan {
+  func plan(ofAnyLength statement: CachedStatement) async throws(SQLError) -> BoundStatement {
     if let long = try await planIfLong(statement) { long } else { try plan(of: statement) }
   }
 
   /// A new plan for a long statement that has no current one. It holds until the caller waits for anything.
-  func planIfLong(_ statement: CachedStatement) async throws(SQLError) -> StatementPlan? {
+  func planIfLong(_ statement: CachedStatement) async throws(SQLError) -> BoundStatement? {
     guard needsThread(toBind: statement) else { return nil }
     let began = trace?.now
     defer { trace?.planned(since: began) }

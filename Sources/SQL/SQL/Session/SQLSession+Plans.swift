@@ -23,7 +23,7 @@ extension SQLSession {
   }
 
   /// A long statement is planned on a query thread.
-  func planned(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext)
+  func planned(_ bound: BoundStatement, of statement: CachedStatement, _ evaluation: EvaluationContext)
     async throws(SQLError)
     -> PlannedStatement
   {
@@ -36,7 +36,7 @@ extension SQLSession {
   }
 
   /// Nil where the statement has no plan for these values, and is too long to get one on the session's loop.
-  func quickPlan(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext)
+  func quickPlan(_ bound: BoundStatement, of statement: CachedStatement, _ evaluation: EvaluationContext)
     -> PlannedStatement?
   {
     let context = planningContext(of: statement)
@@ -49,7 +49,7 @@ extension SQLSession {
   }
 
   private static func plan(
-    _ bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext, _ clock: any Clock
+    _ bound: BoundStatement, _ evaluation: EvaluationContext, in context: PlanningContext, _ clock: any Clock
   )
     -> (NewPlan, PlannedStatement)
   {
@@ -57,7 +57,8 @@ extension SQLSession {
     let made = NewPlan(of: bound, evaluation, in: context, isGeneric: bound.explainsGenericPlan)
     return (
       made,
-      PlannedStatement(made.statement, near: made.near, in: context, nanoseconds: clock.monotonicNanoseconds() &- start)
+      PlannedStatement(
+        made.statement, of: bound, near: made.near, in: context, nanoseconds: clock.monotonicNanoseconds() &- start)
     )
   }
 }

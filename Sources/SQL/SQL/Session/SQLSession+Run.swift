@@ -59,11 +59,11 @@ extension SQLSession {
   }
 
   /// The statement's plan; made anew if its basis or the settings have changed.
-  func plan(of statement: CachedStatement) throws(SQLError) -> StatementPlan {
+  func plan(of statement: CachedStatement) throws(SQLError) -> BoundStatement {
     try plan(of: statement, at: catalog.version)
   }
 
-  func plan(of statement: CachedStatement, at version: UInt64) throws(SQLError) -> StatementPlan {
+  func plan(of statement: CachedStatement, at version: UInt64) throws(SQLError) -> BoundStatement {
     if statement.catalogVersion != version { carryOver(statement) }
     let data = transaction?.data
     return try statement.plan(
@@ -87,7 +87,8 @@ extension SQLSession {
   }
 
   /// - Parameter long: what `planIfLong` has just returned, which is nil for a short statement.
-  func begin(_ statement: CachedStatement, as long: StatementPlan?, parameters: [Datum]) throws(SQLError) -> Execution {
+  func begin(_ statement: CachedStatement, as long: BoundStatement?, parameters: [Datum]) throws(SQLError) -> Execution
+  {
     try requireNotFailed(statement)
     routines.doubtEnvironment()
     beginImplicitTransaction()
@@ -105,7 +106,7 @@ extension SQLSession {
     }
     statement.willRun(in: settings.format.timeZone)
     let executor = sharingExecutor(parameters: parameters, in: catalog)
-    let execution = Execution(plan: plan, statement: statement, executor: executor)
+    let execution = Execution(bound: plan, statement: statement, executor: executor)
     if let frame = routines.frames.last {
       renewSnapshot(of: frame, for: execution)
       execution.leaderExecutor.beginning = frame.beginning
@@ -142,13 +143,11 @@ extension SQLSession {
 
   /// An executor that has no place of its own for rows of `WITH` yet.
   private func sharingExecutor(parameters: [Datum], in catalog: CatalogSnapshot, isTimed: Bool = true) -> Executor {
-    var executor = lastExecutor ?? newExecutor()
-    if !executor.session.hasSettings(
+    let evaluation = evaluation(parameters: parameters, in: catalog)
+    let isCurrent = lastExecutor?.session.hasSettings(
       changeCount: settings.changeCount, characteristics: settings.currentCharacteristics)
-    {
-      executor = newExecutor()
-    }
-    executor.evaluation = evaluation(parameters: parameters, in: catalog)
+    var executor = (isCurrent == true ? lastExecutor : nil) ?? newExecutor(evaluation)
+    executor.evaluation = evaluation
     if isTimed { executor.deadline = statementDeadline() }
     // Without tablespaces no rule forbids any place.
     if !dataPlane.catalog.tablespaces.isEmpty {
@@ -158,13 +157,13 @@ extension SQLSession {
     return executor
   }
 
-  private func newExecutor() -> Executor {
+  private func newExecutor(_ evaluation: EvaluationContext) -> Executor {
     var limits = self.limits.execution
     limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
     let shared = Executor.Session(
       dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard)
     let executor = Executor(
-      session: shared, evaluation: evaluation(parameters: []), deadline: nil, limits: limits,
+      session: shared, evaluation: evaluation.ofOtherStatement(parameters: []), deadline: nil, limits: limits,
       sequenceValues: sequenceValues)
     lastExecutor = executor
     return executor
@@ -200,7 +199,7 @@ extension SQLSession {
   /// Gives an execution the plan for its values.
   @discardableResult
   func optimize(_ execution: Execution) async throws(SQLError) -> PlannedStatement {
-    execution.follow(try await planned(execution.plan, of: execution.statement, execution.evaluation))
+    execution.follow(try await planned(execution.bound, of: execution.statement, execution.evaluation))
   }
 
   var situation: SessionSituation {

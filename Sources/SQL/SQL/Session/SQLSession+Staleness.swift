@@ -26,7 +26,7 @@ extension SQLSession {
   private func lastDefinition(after time: HybridTime, for query: SelectPlan?) -> HybridTime? {
     let catalog = dataPlane.catalog
     guard catalog.revisions.latest > time else { return nil }
-    let read = query.map { Set($0.tableIDs) }
+    let read = query.map { Set($0.tables.map(\.id)) }
     var last: HybridTime?
     for (id, revision) in catalog.revisions.objects where revision.time > last ?? time {
       guard let object = catalog.tables[id], !object.isTemporary || object.schema == temporarySchema else { continue }
@@ -45,15 +45,6 @@ extension SQLSession {
 extension SelectPlan {
   /// Such a function has to read the present.
   fileprivate var callsRoutineInPolicy: Bool {
-    subqueries.contains { $0.routineCall?.isOfPolicy == true } || inner.contains(where: \.callsRoutineInPolicy)
-  }
-
-  fileprivate var tableIDs: [TableID] {
-    let own: [TableID] =
-      switch source {
-      case .table(let table): [table.id]
-      case .nothing, .view, .functions, .values, .subquery, .joined, .setOperation, .common: []
-      }
-    return own + inner.flatMap(\.tableIDs)
+    containsQuery { $0.subqueries.contains { $0.routineCall?.isOfPolicy == true } }
   }
 }

@@ -175,7 +175,7 @@ extension SQLSession {
   /// The data plane's transaction that a statement runs in; nil where it can be one of its own.
   /// - Parameter query: all that the statement reads, if that is known.
   func dataTransaction(
-    for access: StatementPlan.RowAccess, writes: Bool, query: @autoclosure () -> SelectPlan? = nil
+    for access: RowAccess, writes: Bool, query: @autoclosure () -> SelectPlan? = nil
   ) throws(SQLError) -> (any Transaction)? {
     let situation = situation
     let joins = Routing.joinsTransaction(access, in: situation)

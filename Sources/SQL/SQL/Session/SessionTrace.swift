@@ -179,7 +179,7 @@ extension CachedStatement {
   }
 }
 
-extension StatementPlan.Body {
+extension BoundStatement.Body {
   /// The table that it changes, or the only one that it reads.
   fileprivate var mainTable: TableDescriptor? {
     guard case .select(let query) = self else { return changedTable }

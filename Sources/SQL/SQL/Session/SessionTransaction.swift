@@ -238,14 +238,14 @@ final class SessionTransaction {
 
   /// Notes the end of a statement that changes or locks rows.
   /// - Parameter inWith: the rows that the changes of WITH have changed.
-  func noteWrite(of count: Int, inWith: Int = 0, by plan: StatementPlan) {
-    let onlyReads = if case .select(let query) = plan.body { query.innermostLocking == nil } else { false }
+  func noteWrite(of count: Int, inWith: Int = 0, by plan: PhysicalStatement) {
+    let onlyReads = if case .select(let query) = plan.body { query.bound.innermostLocking == nil } else { false }
     guard count == 0 || onlyReads, inWith == 0 else { return }
     if !plan.parts.contains(where: \.mayLockUncountedRows) { noteWrite(of: 0) }
   }
 }
 
-extension StatementPlan.Body {
+extension PhysicalStatement.Body {
   /// Whether a trigger, or the condition of `DO UPDATE`, may keep it from changing a row that it has locked.
   fileprivate var mayLockUncountedRows: Bool {
     if case .insert(let plan) = self {

@@ -5,18 +5,23 @@ import Plan
 
 /// One run of a statement. Starting it gives it the values of its slots, its optimized plan and its transaction.
 final class Execution {
-  var plan: StatementPlan
+  let bound: BoundStatement
   let statement: CachedStatement
   /// Enough for a statement that a leader runs. It may share its rows of `WITH` with other executions, so no operator may get it.
   var leaderExecutor: Executor
   private var hasOwnRows = false
-  /// Set once the optimizer has run. `plan` is its plan then.
+  /// Set once the optimizer has run.
   private(set) var planned: PlannedStatement?
 
-  init(plan: StatementPlan, statement: CachedStatement, executor: consuming Executor) {
-    self.plan = plan
+  init(bound: BoundStatement, statement: CachedStatement, executor: consuming Executor) {
+    self.bound = bound
     self.statement = statement
     leaderExecutor = executor
+  }
+
+  var plan: PhysicalStatement {
+    guard let planned else { preconditionFailure("a statement runs without a plan") }
+    return planned.plan
   }
 
   var evaluation: EvaluationContext { leaderExecutor.evaluation }
@@ -44,11 +49,12 @@ final class Execution {
 
   @discardableResult
   func follow(_ planned: PlannedStatement) -> PlannedStatement {
-    plan = planned.plan
     self.planned = planned
     return planned
   }
 
   /// Another run with the same values, which is not optimized yet.
-  func anew(with plan: StatementPlan) -> Execution { Execution(plan: plan, statement: statement, executor: executor) }
+  func anew(with bound: BoundStatement) -> Execution {
+    Execution(bound: bound, statement: statement, executor: executor)
+  }
 }

@@ -8,11 +8,11 @@ import Values
 
 /// `EXPLAIN`. With `ANALYZE` the statement runs, and what it yields is only counted.
 struct ExplainRun {
-  private let plan: ExplainPlan
+  private let plan: ExplainPlan<PhysicalQuery>
   private let execution: Execution
   private let sink: any ResultSink
 
-  init(_ plan: ExplainPlan, _ execution: Execution, sink: any ResultSink) {
+  init(_ plan: ExplainPlan<PhysicalQuery>, _ execution: Execution, sink: any ResultSink) {
     self.plan = plan
     self.execution = execution
     self.sink = sink

@@ -31,7 +31,7 @@ struct KnownBlock {
     }
     var block = KnownBlock(catalog: session.catalog)
     guard inner.count < later.count || transaction.phase == .implicit && !later.isEmpty, inner.count < statementsMax,
-      Set(block.catalog.nodes.values.map(\.regionName)).count > 1, first.plan.tellsAllReads
+      Set(block.catalog.nodes.values.map(\.regionName)).count > 1, first.bound.tellsAllReads
     else { return nil }
     block.add(first.plan, first.executor.evaluation)
     for portal in inner {
@@ -46,7 +46,7 @@ struct KnownBlock {
     return block.ranges.merged
   }
 
-  private mutating func add(_ plan: StatementPlan, _ context: EvaluationContext) {
+  private mutating func add(_ plan: PhysicalStatement, _ context: EvaluationContext) {
     let scope = ReadScope(of: plan, in: catalog, context)
     ranges += scope.keys
     // With new statistics it may choose another index. Those of a partition lie with its rows.
@@ -67,7 +67,7 @@ struct KnownBlock {
   }
 }
 
-extension StatementPlan {
+extension BoundStatement {
   fileprivate var tellsAllReads: Bool {
     switch body {
     case .select, .insert, .change: slots.isEmpty && changes.isEmpty && !runsRoutines
@@ -76,7 +76,7 @@ extension StatementPlan {
   }
 }
 
-extension ChangePlan {
+extension PhysicalChange {
   /// Whether it only updates columns that no key, unique index or foreign key has.
   fileprivate func setsOnlyPlainColumns(in catalog: CatalogSnapshot) -> Bool {
     var keyed = Set(

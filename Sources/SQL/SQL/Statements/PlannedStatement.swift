@@ -10,7 +10,7 @@ import Values
 
 /// One plan of a statement, with all that its executions share.
 final class PlannedStatement: Sendable {
-  let plan: StatementPlan
+  let plan: PhysicalStatement
   /// Set for a query that may begin on the session's loop.
   let place: TreePlace?
   /// Whether the session's loop may carry the plan out.
@@ -33,22 +33,25 @@ final class PlannedStatement: Sendable {
   /// Executions that go to a query thread at once, as an earlier one was long.
   private let longRunsLeft = Atomic(0)
 
-  init(_ statement: OptimizedStatement, near: OptimizedStatement?, in context: PlanningContext, nanoseconds: UInt64) {
-    self.near = near.map { PlannedStatement($0, near: nil, in: context, nanoseconds: nanoseconds) }
+  init(
+    _ statement: OptimizedStatement, of bound: BoundStatement, near: OptimizedStatement?, in context: PlanningContext,
+    nanoseconds: UInt64
+  ) {
+    self.near = near.map { PlannedStatement($0, of: bound, near: nil, in: context, nanoseconds: nanoseconds) }
     nearLookups = statement.nearLookups
     plan = statement.plan
     place = statement.place
     planningNanoseconds = nanoseconds
     isCheap = plan.isCheap(in: context.catalog)
-    stableCalls = StableCalls(of: plan, in: context.catalog)
-    lockStrength = if case .select(let query) = plan.body { query.innermostLocking?.strength } else { nil }
-    let explained: StatementPlan? = if case .explain(let inner) = plan.body { inner.statement } else { nil }
+    stableCalls = StableCalls(of: bound, in: context.catalog)
+    lockStrength = if case .select(let query) = plan.body { query.bound.innermostLocking?.strength } else { nil }
+    let explained: PhysicalStatement? = if case .explain(let inner) = plan.body { inner.statement } else { nil }
     let isOneWrite = context.optimizes && plan.slots.isEmpty && (explained ?? plan).isOneWrite(in: context.catalog)
     writesInSteps = plan.changesRows && CompiledWrites.of(plan).takesSteps(in: context.catalog)
     // A home makes its own plan, which a snapshot of one region would not cover.
     homeKey = context.optimizes && !isOneWrite && near == nil && nearLookups.isEmpty ? HomeKey(explained ?? plan) : nil
-    if case .select(let query) = plan.body, let tree = query.tree, let place {
-      leaderQuery = LeaderQuery(tree, place, in: context.catalog)
+    if case .select(let query) = plan.body, let place {
+      leaderQuery = LeaderQuery(query.tree, place, in: context.catalog)
     } else {
       leaderQuery = nil
     }
@@ -98,7 +101,8 @@ final class PlannedStatement: Sendable {
 
   /// Whether it is a query that reads or locks few rows and computes next to nothing here: a switch of threads would cost more.
   var isLookup: Bool {
-    guard case .select(let query) = plan.body, let tree = query.tree else { return false }
+    guard case .select(let query) = plan.body else { return false }
+    let tree = query.tree
     if shape.fitsLeaderWrite { return true }
     guard isCheap else { return false }
     let locked = tree.lockedScan

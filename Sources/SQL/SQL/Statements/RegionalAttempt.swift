@@ -19,7 +19,7 @@ enum RegionalAttempt {
   private static let heldRowsMax = 1_000
 
   static func suits(_ execution: Execution, in session: isolated SQLSession) -> Bool {
-    guard callsOnlyReaders(execution.plan), !session.dataPlane.catalog.tablespaces.isEmpty,
+    guard callsOnlyReaders(execution.bound), !session.dataPlane.catalog.tablespaces.isEmpty,
       !session.routines.keepsSnapshot, session.routines.regionalAttempt == nil, !session.place.isPart,
       execution.statement.reader != .cursor, !execution.statement.needsAllRegions,
       session.transaction?.data?.changesSchema != true
@@ -29,7 +29,7 @@ enum RegionalAttempt {
   }
 
   /// As far as the plan tells. The statements of triggers and of `VOLATILE` functions have attempts of their own.
-  private static func callsOnlyReaders(_ plan: StatementPlan) -> Bool {
+  private static func callsOnlyReaders(_ plan: BoundStatement) -> Bool {
     if case .routine(let routine) = plan.body { return routine.call.function.volatility == .stable }
     guard plan.runsRoutines || plan.beginsWithStableCalls, !plan.slots.contains(where: \.isVolatile) else {
       return false
@@ -45,15 +45,15 @@ enum RegionalAttempt {
     -> StatementResult
   {
     // Other portals must not compute their rows within the attempt.
-    try await session.portals.keepRows(from: execution.plan, in: session.transaction?.data)
+    try await session.portals.keepRows(from: execution.bound, in: session.transaction?.data)
     let mark = session.transaction?.data?.mark() ?? SavepointMark(sequence: 0)
     let statementCount = session.transaction?.statementCount ?? 0
     let effects = StatementEffects(in: session, runsRoutines: false)
     session.routines.regionalAttempt = .begun
     defer { session.routines.regionalAttempt = nil }
     do throws(SQLError) {
-      let result = try await StatementRun.start(execution.anew(with: execution.plan), in: session, sink: sink)
-      guard session.routines.regionalAttempt == .hasSnapshot, case .select = execution.plan.body else { return result }
+      let result = try await StatementRun.start(execution.anew(with: execution.bound), in: session, sink: sink)
+      guard session.routines.regionalAttempt == .hasSnapshot, case .select = execution.bound.body else { return result }
       if let whole = try await completed(result) { return whole }
       execution.statement.needsAllRegions = true
     } catch {

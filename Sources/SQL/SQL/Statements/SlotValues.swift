@@ -32,8 +32,8 @@ struct SlotValues {
     _ execution: Execution, hasSnapshot: Bool = false, in session: isolated SQLSession, sink: any ResultSink
   ) async throws(SQLError) -> Executor {
     var executor = try await filled(
-      execution.plan.slots, of: execution.executor, hasSnapshot: hasSnapshot, in: session, sink: sink)
-    if execution.plan.writes { executor.evaluation = followingSettings(of: session, executor.evaluation) }
+      execution.bound.slots, of: execution.executor, hasSnapshot: hasSnapshot, in: session, sink: sink)
+    if execution.bound.writes { executor.evaluation = followingSettings(of: session, executor.evaluation) }
     session.attachValues(to: &executor, sink: sink)
     return executor
   }

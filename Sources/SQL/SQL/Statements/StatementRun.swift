@@ -90,7 +90,7 @@ final class StatementRun {
 
   private func fillSlots(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     let execution = execution
-    let plan = execution.plan
+    let plan = execution.bound
     if let standIn = session.standIn, case .utility(let syntax) = plan.body {
       guard case .notify = syntax else { throw standIn.decline() }
     }
@@ -120,7 +120,7 @@ final class StatementRun {
 
   private func optimize(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     let execution = execution
-    let bound = execution.plan
+    let bound = execution.bound
     switch bound.body {
     case .utility(.transaction(let command)):
       if session.routines.isRestricted { try RestrictedOperation.admit(.transaction(command)) }
@@ -134,9 +134,9 @@ final class StatementRun {
       return whole { () throws(SQLError) in
         try await Self.runUtility(syntax, self.execution, in: session, sink: self.sink)
       }
-    case .routine:
+    case .routine(let plan):
       session.transaction?.noteQuery()
-      return whole { () throws(SQLError) in try await Self.runCall(self.execution, in: session, sink: self.sink) }
+      return whole { () throws(SQLError) in try await Self.runCall(plan, self.execution, in: session, sink: self.sink) }
     case .select, .insert, .change, .explain: session.transaction?.noteQuery()
     }
     if let quick = session.quickPlan(bound, of: execution.statement, execution.evaluation) {
@@ -145,7 +145,7 @@ final class StatementRun {
     }
     return Wait { [self] () throws(SQLError) in
       if general == nil { general = try await session.optimize(execution) }
-      try await session.portals.keepRows(from: execution.plan, in: session.transaction?.data)
+      try await session.portals.keepRows(from: execution.bound, in: session.transaction?.data)
       return try beginAttempts(session)
     }
   }
@@ -171,15 +171,11 @@ final class StatementRun {
   }
 
   /// So does a statement that is one call. The statements of the function have their own attempts.
-  private static func runCall(_ execution: Execution, in session: isolated SQLSession, sink: any ResultSink)
+  private static func runCall(
+    _ plan: RoutinePlan<SelectPlan>, _ execution: Execution, in session: isolated SQLSession, sink: any ResultSink
+  )
     async throws(SQLError) -> StatementResult
   {
-    if case .routine(let plan) = execution.plan.body, !plan.arguments.isRowOfValues {
-      try await session.optimize(execution)
-    }
-    guard case .routine(let plan) = execution.plan.body else {
-      throw SQLError(.internalError, "a statement that is no call")
-    }
     let isAlone = session.isAlone
     let result = try await session.run(plan, execution, sink: sink)
     if isAlone, session.mayCommitByItself { try await session.commitStep() }
@@ -198,7 +194,7 @@ final class StatementRun {
 
   private func takeSnapshot(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     let access = planned.near == nil ? execution.plan.rowAccess : .several
-    guard let data = try session.dataTransaction(for: access, writes: execution.plan.writes, query: query) else {
+    guard let data = try session.dataTransaction(for: access, writes: execution.plan.writes, query: query?.bound) else {
       return try beginAttempt(in: nil, at: nil, session)
     }
     if data.options.isolation == .readCommitted || data.hasSnapshot { return try beginStatement(in: data, session) }
@@ -364,7 +360,7 @@ final class StatementRun {
     return lockHere(session)
   }
 
-  private var query: SelectPlan? { if case .select(let plan) = execution.plan.body { plan } else { nil } }
+  private var query: PhysicalQuery? { if case .select(let plan) = execution.plan.body { plan } else { nil } }
 
   private func queryHere(_ session: isolated SQLSession) -> Wait {
     if !execution.plan.slots.isEmpty, execution.executor.calls == nil {
@@ -411,12 +407,12 @@ final class StatementRun {
   }
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
-  private func open(_ plan: SelectPlan, _ session: isolated SQLSession) async throws(SQLError) -> any Operator {
+  private func open(_ plan: PhysicalQuery, _ session: isolated SQLSession) async throws(SQLError) -> any Operator {
     if execution.planned?.isLookup == true {
       let rows = try await execution.executor.open(plan)
       return execution.statement.reader == .client ? try await rows.completed() : rows
     }
-    let mayStopEarly = execution.statement.reader != .client && plan.tree?.root.onlyReads == true
+    let mayStopEarly = execution.statement.reader != .client && plan.tree.onlyReads
     guard let planned = execution.planned, planned.beginsShort(execution.evaluation) else {
       return QueryDriver(plan, execution.executor, on: session.queryLoop, mayStopEarly: mayStopEarly).rows
     }
@@ -503,20 +499,20 @@ final class StatementRun {
     // What it lost against may have been a change of the table.
     let wasLifted = execution.statement.lifted != nil && session.runningPortal?.sentText != nil
     execution = try await SessionTexts.replanned(execution, of: session.runningPortal, in: session)
-    switch execution.plan.body {
+    switch execution.bound.body {
     case .select, .insert, .change, .explain: break
     // The role has lost a privilege.
     case .utility(.refused(let refusal)): throw refusal
     case .utility, .routine: throw SQLError(.serializationFailure, "the statement has another meaning by now")
     }
-    if wasLifted, !execution.plan.slots.isEmpty {
+    if wasLifted, !execution.bound.slots.isEmpty {
       execution.executor = try await SlotValues.filled(execution, in: session, sink: sink)
     }
     general = try await session.optimize(execution)
   }
 }
 
-extension StatementPlan {
+extension BoundStatement {
   /// Whether it is a query that neither locks nor changes rows.
   fileprivate var isPlainQuery: Bool { if case .select = body { !writes } else { false } }
 }

@@ -9,7 +9,7 @@ import Values
 final class LiftedPlan: Sendable {
   /// With parameters, and with the text that it was first made of.
   let statement: ParsedScript.Statement
-  let plan: StatementPlan
+  let plan: BoundStatement
   /// False where it has a value of the session that made it.
   let isShareable: Bool
   /// For each literal of the text, whether it is lifted.
@@ -44,7 +44,7 @@ final class LiftedPlan: Sendable {
   }
 
   private init(
-    _ statement: ParsedScript.Statement, _ plan: StatementPlan, _ lifter: LiteralLifter,
+    _ statement: ParsedScript.Statement, _ plan: BoundStatement, _ lifter: LiteralLifter,
     _ assignments: [Assignment],
     isShareable: Bool
   ) {
@@ -71,12 +71,12 @@ final class LiftedPlan: Sendable {
   }
 }
 
-extension StatementPlan {
+extension BoundStatement {
   /// Whether it is a plain SELECT, INSERT, UPDATE or DELETE that takes no value from its session when it runs.
   var isShareable: Bool { isReusable && !hasSessionSlots && changes.isEmpty && body.assignments != nil }
 }
 
-extension StatementPlan.Body {
+extension BoundStatement.Body {
   /// What it assigns to stored rows; nil for a statement whose literals are not lifted.
   fileprivate var assignments: [Assignment]? {
     switch self {

@@ -271,12 +271,12 @@ final class SessionTexts {
     let plan = try session.plan(of: statement)
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
     // A client of the extended protocol may have been told of the columns.
-    if execution.statement.isPrepared, !plan.yieldsSameColumns(as: execution.plan) {
+    if execution.statement.isPrepared, !plan.yieldsSameColumns(as: execution.bound) {
       throw .changedResult
     }
     guard !plan.hasSessionSlots else {
       throw SQLError(.serializationFailure, "the statement has another meaning by now")
     }
-    return Execution(plan: plan, statement: statement, executor: execution.executor.with(parameters: []))
+    return Execution(bound: plan, statement: statement, executor: execution.executor.with(parameters: []))
   }
 }

@@ -18,10 +18,16 @@ extension MemoryDataPlane {
     clusterVersion: ClusterVersion.applications)
 
   /// Gives a plane that is still empty another cluster version.
-  func begin(atClusterVersion version: UInt32) {
+  /// - Parameter regions: one for each node, in place of the one that they share.
+  func begin(atClusterVersion version: UInt32, regions: [String] = []) {
+    var nodes = Self.emptyCatalog.nodes
+    for (node, region) in zip(Self.nodes, regions) {
+      nodes[node.id] = NodeDescriptor(
+        id: node.id, cloud: node.cloud, region: region, zone: node.zone, rpcAddress: node.rpcAddress,
+        sqlAddress: node.sqlAddress, httpAddress: node.httpAddress, incarnation: node.incarnation)
+    }
     state.withLock { state in
-      state.catalog = CatalogSnapshot(
-        version: 0, tables: [:], tablets: [:], nodes: Self.emptyCatalog.nodes, clusterVersion: version)
+      state.catalog = CatalogSnapshot(version: 0, tables: [:], tablets: [:], nodes: nodes, clusterVersion: version)
     }
   }
 

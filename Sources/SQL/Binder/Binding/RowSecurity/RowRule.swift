@@ -176,7 +176,7 @@ struct LockedEntries {
   func contains(_ name: String) -> Bool { isAll || names.contains(name) }
 }
 
-extension SubqueryPlan {
+extension BoundSubquery {
   /// What it computes, if it reads no rows.
   fileprivate var plainValue: Expression? {
     guard case .scalar = kind, !isCorrelated, case .nothing = query.source, case .plain(let output) = query.shape,

@@ -115,7 +115,7 @@ extension StatementBinder {
   }
 
   /// The condition of an UPDATE or DELETE, for the rows alone that it may change.
-  static func restricted(_ condition: Expression?, by layers: [[Expression]], _ subqueries: [SubqueryPlan])
+  static func restricted(_ condition: Expression?, by layers: [[Expression]], _ subqueries: [BoundSubquery])
     -> Expression?
   {
     if layers.allSatisfy(\.isEmpty) { return condition }
@@ -135,7 +135,8 @@ extension StatementBinder {
 
   // MARK: Checks
 
-  mutating func checks(ofInsertInto table: TableDescriptor, _ conflict: ConflictAction) throws(SQLError) -> [RowCheck] {
+  mutating func checks(ofInsertInto table: TableDescriptor, _ conflict: ConflictAction) throws(SQLError) -> [BoundCheck]
+  {
     var checks = try self.checks(.proposed, of: table, for: .insert)
     checks += try checkOptions(.inserted)
     guard case .update = conflict else { return checks }
@@ -144,7 +145,8 @@ extension StatementBinder {
   }
 
   /// - Returns: none where each row passes them because it passed the same conditions with its old values.
-  mutating func checks(ofUpdateOf table: TableDescriptor, _ assignments: [Assignment]) throws(SQLError) -> [RowCheck] {
+  mutating func checks(ofUpdateOf table: TableDescriptor, _ assignments: [Assignment]) throws(SQLError) -> [BoundCheck]
+  {
     let checks = try self.checks(.updated, of: table, for: .update) + checkOptions(.updated)
     let areAlike = secured(table).traits.policies.allSatisfy { policy in
       policy.command == .insert || policy.check == nil || policy.check?.sql == policy.using?.sql
@@ -158,10 +160,10 @@ extension StatementBinder {
   }
 
   /// Those of the table's policies.
-  mutating func checks(_ subject: RowCheck.Subject, of table: TableDescriptor, for command: Policy.Command)
-    throws(SQLError) -> [RowCheck]
+  mutating func checks(_ subject: CheckedRow, of table: TableDescriptor, for command: Policy.Command)
+    throws(SQLError) -> [BoundCheck]
   {
-    var checks: [RowCheck] = []
+    var checks: [BoundCheck] = []
     for rule in try policies(of: table, for: command, areNew: subject != .stored) {
       let row = subject == .stored && written.command != .insert ? "target" : "new"
       let policy = (rule.name.map { " \"\($0)\"" } ?? "") + (subject == .stored ? " (USING expression)" : "")
@@ -171,8 +173,8 @@ extension StatementBinder {
     return checks
   }
 
-  private mutating func checkOptions(_ subject: RowCheck.Subject) throws(SQLError) -> [RowCheck] {
-    var (checks, isCascaded): ([RowCheck], Bool) = ([], false)
+  private mutating func checkOptions(_ subject: CheckedRow) throws(SQLError) -> [BoundCheck] {
+    var (checks, isCascaded): ([BoundCheck], Bool) = ([], false)
     for own in written.views {
       let option = own.view.traits.checkOption
       isCascaded = isCascaded || option == .cascaded
@@ -183,8 +185,8 @@ extension StatementBinder {
     return checks
   }
 
-  private mutating func check(_ subject: RowCheck.Subject, _ rule: RowRule, else error: SQLError) throws(SQLError)
-    -> RowCheck
+  private mutating func check(_ subject: CheckedRow, _ rule: RowRule, else error: SQLError) throws(SQLError)
+    -> BoundCheck
   {
     let around = subqueries
     subqueries = []
@@ -192,7 +194,7 @@ extension StatementBinder {
     var rule = rule
     for place in rule.choices.indices { rule.choices[place].context.roles.isInRowCheck = true }
     let condition = try bind(rule)
-    return RowCheck(subject, condition: condition, subqueries: subqueries ?? [], error: error)
+    return BoundCheck(subject, condition: condition, subqueries: subqueries ?? [], error: error)
   }
 }
 

@@ -7,7 +7,7 @@ import Schema
 import SessionState
 import Values
 
-/// The rule that lets the tablets find, lock and change the rows of an UPDATE or a DELETE (`ChangePlan.Direct`).
+/// The rule that lets the tablets find, lock and change the rows of an UPDATE or a DELETE (`DirectChange`).
 ///
 /// Where one tablet has the rows and nothing follows from them, its leader does everything in one request. Otherwise the tablets report their
 /// changes, and the statement's `RowWriter` goes on from there.
@@ -30,7 +30,7 @@ final class TabletChange: @unchecked Sendable {
     fileprivate let returnsSubqueries: Bool
 
     /// Nil where an expression waits for a subquery.
-    init?(_ direct: ChangePlan.Direct, of change: ChangePlan) {
+    init?(_ direct: DirectChange, of change: PhysicalChange) {
       let expressions = (direct.assignments ?? []).map(\.value) + (direct.filter.map { [$0] } ?? [])
       if expressions.contains(where: { $0.hasPlaceholder() }) { return nil }
       search = RowSearch(direct.rows, of: change.table)

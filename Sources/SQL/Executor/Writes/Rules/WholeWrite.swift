@@ -27,7 +27,7 @@ extension Executor {
   }
 }
 
-extension StatementPlan {
+extension PhysicalStatement {
   /// Whether its operators need only one request to a leader, and little work on the session's loop.
   package func isOneWrite(in catalog: CatalogSnapshot) -> Bool {
     guard slots.isEmpty, changes.isEmpty, !runsRoutines else { return false }
@@ -35,14 +35,14 @@ extension StatementPlan {
       return changesRows && body.subqueries.isEmpty && isCheap(in: catalog)
         && !CompiledWrites.of(self).takesSteps(in: catalog)
     }
-    guard let (locked, limit) = query.tree?.lockedScan, limit?.offset == nil, limit?.ties == nil else {
+    guard let (locked, limit) = query.tree.lockedScan, limit?.offset == nil, limit?.ties == nil else {
       return false
     }
     let search = RowSearch(locked.scan.access.rows, of: locked.scan.access.table)
     let hasOneKey = search.keys.isPoints && search.keys.candidates.allSatisfy(\.isOneValue)
     var budget = CostBudget()
     budget.charge(locked.scan.expressions + [limit?.limit].compactMap { $0 })
-    return budget.holds && search.fitsLeader(in: nil) && (hasOneKey || limit == nil && query.sort.isEmpty)
+    return budget.holds && search.fitsLeader(in: nil) && (hasOneKey || limit == nil && query.bound.sort.isEmpty)
   }
 }
 

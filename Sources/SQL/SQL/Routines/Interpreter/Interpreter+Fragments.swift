@@ -114,8 +114,8 @@ extension Interpreter {
     do throws(SQLError) {
       let long = statement.isLong ? try await session.planIfLong(statement) : nil
       let execution = try session.begin(statement, as: long, parameters: parameters)
-      if frame.routine.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
-      if frame.isOfPolicy, execution.plan.rowAccess != .none, session.transaction?.data?.options.chosenTime != nil {
+      if frame.routine.function.volatility != .volatile { try requireOnlyReads(execution.bound) }
+      if frame.isOfPolicy, execution.bound.rowAccess != .none, session.transaction?.data?.options.chosenTime != nil {
         throw SQLError(
           .insufficientPrivilege, "a policy whose function reads a table cannot judge rows of the past",
           hint: "Read the present, or write the function as one query in SQL.")
@@ -127,7 +127,7 @@ extension Interpreter {
     }
   }
 
-  private func requireOnlyReads(_ plan: StatementPlan) throws(SQLError) {
+  private func requireOnlyReads(_ plan: BoundStatement) throws(SQLError) {
     let command: String
     switch plan.body {
     case .insert, .change: command = plan.body.command

@@ -87,8 +87,9 @@ final class Formula {
   /// What one evaluation takes of the machine's fuel.
   private(set) var cost = 1
 
-  init(_ operand: RoutineCode.Operand, _ plan: StatementPlan, in frame: RoutineFrame, _ environment: RoutineEnvironment)
-  {
+  init(
+    _ operand: RoutineCode.Operand, _ plan: BoundStatement, in frame: RoutineFrame, _ environment: RoutineEnvironment
+  ) {
     stamp = environment.stamp
     path = frame.firstPath
     transactionTime = plan.isReusable ? nil : environment.context.transactionTime
@@ -115,7 +116,7 @@ final class Formula {
   }
 
   /// - Returns: the value, over parameters; nil where the plan is more than one row of expressions.
-  private func gatherCalls(of plan: StatementPlan) -> Expression? {
+  private func gatherCalls(of plan: BoundStatement) -> Expression? {
     let query: SelectPlan
     switch plan.body {
     case .select(let own): query = own
