@@ -77,7 +77,7 @@ extension CatalogPlanner {
     var plan = Plan()
     guard let table = catalog.tables[id], table.storage == statistics.storage else { return plan }
     // It may have got its rule since it was sampled.
-    plan.puts.append(.statistics(id, catalog.isConfined(table) ? statistics.withoutValues : statistics))
+    plan.puts.append(.statistics(id, catalog.storable(statistics, of: table)))
     return plan
   }
 

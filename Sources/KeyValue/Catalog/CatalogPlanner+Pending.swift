@@ -238,7 +238,7 @@ extension CatalogPlanner {
     let states = [base] + pending.states.compactMap(\.table)
     guard zip(states, states.dropFirst()).allSatisfy({ $0.storage == $1.storage || $0.isFrozen }) else { return nil }
     let kept = TableStatistics(storage: table.storage, rowCount: old.rowCount, columns: old.columns)
-    return catalog.isConfined(table) ? kept.withoutValues : kept
+    return catalog.storable(kept, of: table)
   }
 
   /// The number of a partition that has brought its rows along.

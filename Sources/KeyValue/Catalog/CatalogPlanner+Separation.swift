@@ -43,7 +43,9 @@ extension CatalogPlanner {
   /// Takes out what tables have left in the catalog, and in shared tablets, before they got a rule that forbids it there.
   private func forgetForbiddenValues(in plan: inout Plan) {
     for table in catalog.tablesWithExposedStatistics {
-      if let known = catalog.statistics[table.id] { plan.puts.append(.statistics(table.id, known.withoutValues)) }
+      if let known = catalog.statistics[table.id] {
+        plan.puts.append(.statistics(table.id, catalog.storable(known, of: table)))
+      }
     }
     // Former members of colocation groups wait for their readers (`FormerMembers`).
     plan.removals += catalog.misplacedRetired.filter { $0.key.group == nil }.map { .retired($0.key) }

@@ -47,15 +47,21 @@ package struct RowScan: ~Copyable {
   /// The first documents that it has met with a version later than its time, as many as are wanted.
   private(set) var newer: [[UInt8]] = []
   var newerWanted = 0
+  /// The latest of the versions that it has found, tombstones among them.
+  private var latestFound = HybridTime.zero
+  /// For so many further parts, `restrict` tries no steps.
+  private var distantPartsLeft = 0
 
+  /// - Parameter meetsTombstones: keeps it from the caches of ranges, which may lack them.
   package init(
-    _ store: any Store, _ range: KeyRange, at time: HybridTime, overlay: OverlayView? = nil, versionsMax: Int = .max
+    _ store: any Store, _ range: KeyRange, at time: HybridTime, overlay: OverlayView? = nil, versionsMax: Int = .max,
+    meetsTombstones: Bool = false
   ) throws(MVCCError) {
     var range = range
     let lead = overlay?.soleMark.map { DeletedLead(store, from: range.lower, at: time, through: $0) }
     if let lead, !range.isEmpty { range.lower = KeyRange.isLess(lead.start, range.upper) ? lead.start : range.upper }
     let own = try Self.ownWrites(store, range, overlay)
-    let cursor = try Self.versions(store, range, at: time, overlay)
+    let cursor = try Self.versions(store, range, at: time, overlay, usesCache: !meetsTombstones)
     self.store = store
     self.range = range
     self.time = time
@@ -69,12 +75,13 @@ package struct RowScan: ~Copyable {
 
   /// A cursor over the stored versions of a range, or over as many of them as the read needs.
   static func versions(
-    _ store: any Store, _ range: KeyRange, at time: HybridTime, _ overlay: OverlayView?, isAtEnd: Bool = false
+    _ store: any Store, _ range: KeyRange, at time: HybridTime, _ overlay: OverlayView?, isAtEnd: Bool = false,
+    usesCache: Bool = true
   )
     throws(MVCCError) -> Cursor
   {
     do {
-      if overlay?.allowsCaches ?? true,
+      if usesCache, overlay?.allowsCaches ?? true,
         var cached = try store.cachedVersions(lower: range.lower, upper: range.upper, at: time)
       {
         if isAtEnd { try cached.seekToLast() }
@@ -92,6 +99,9 @@ package struct RowScan: ~Copyable {
   ) throws(MVCCError) -> OwnScan {
     do { return try OwnScan.begin(store, range, overlay) } catch { throw .storage(error) }
   }
+
+  /// Of a scan that `meetsTombstones`: from this time up to its own, a read finds the same rows as it has so far.
+  var unchangedSince: HybridTime { dead?.hasJumped == true ? time : latestFound }
 
   /// The document of the last step.
   package var documentKey: [UInt8] { ownHere?.documentKey ?? storedKey }
@@ -182,7 +192,15 @@ package struct RowScan: ~Copyable {
     isInsideDocument = false
     end = part.upper
     dead?.restart(to: part.upper)
-    do { try cursor.seek(to: part.lower) } catch { throw .storage(error) }
+    let stepsMax = distantPartsLeft > 0 ? 0 : Self.stepsBeforeSeek
+    distantPartsLeft = max(0, distantPartsLeft - 1)
+    do throws(StorageError) {
+      if try cursor.step(to: part.lower, stepsMax: stepsMax) { return }
+      if stepsMax > 0 { distantPartsLeft = Self.seeksInAdvance }
+      try cursor.seek(to: part.lower)
+    } catch {
+      throw .storage(error)
+    }
   }
 
   /// Copies the row that `next` stopped at, as it is stored.
@@ -224,6 +242,7 @@ package struct RowScan: ~Copyable {
       versionCount += 1
       guard let written = VersionedKey.time(of: cursor.keySpan) else { throw .corrupt("a version's key is too short") }
       if written <= time {
+        latestFound = max(latestFound, written)
         let value = cursor.valueSpan
         guard !value.isEmpty else { throw .corrupt("a version without a tag") }
         return value[0] != VersionTag.tombstone

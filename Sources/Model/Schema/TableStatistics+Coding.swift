@@ -7,16 +7,23 @@ import Values
 private let derivedFlag: UInt8 = 0x80
 /// Set beside it where they have groups.
 private let groupsFlag: UInt8 = 0x40
+/// Set where `CommonShares` follow the values of each column and expression, and the terms.
+private let sharesFlag: UInt8 = 0x20
 
 extension ByteWriter {
   package mutating func write(_ statistics: TableStatistics) {
     let hasDerived = !statistics.expressions.isEmpty || !statistics.dependencies.isEmpty || !statistics.groups.isEmpty
-    write(SchemaFormat.version | (hasDerived ? derivedFlag : 0) | (statistics.groups.isEmpty ? 0 : groupsFlag))
+    let hasShares =
+      statistics.columns.values.contains { !$0.shares.isEmpty }
+      || statistics.expressions.contains { !$0.values.shares.isEmpty || !$0.termShares.isEmpty }
+    let flags = (hasDerived ? derivedFlag : 0) | (statistics.groups.isEmpty ? 0 : groupsFlag)
+    write(SchemaFormat.version | flags | (hasShares ? sharesFlag : 0))
     write(statistics.storage)
     write(statistics.rowCount)
     writeArray(statistics.columns.sorted { $0.key < $1.key }) { writer, column in
       writer.writeVarint(UInt64(column.key))
       writer.write(values: column.value)
+      if hasShares { writer.write(shares: column.value.shares) }
     }
     guard hasDerived else { return }
     writeArray(statistics.expressions) { writer, own in
@@ -28,6 +35,7 @@ extension ByteWriter {
         writer.write(term.value)
       }
       writer.write(own.rareTermFraction)
+      for shares in [own.values.shares, own.termShares] where hasShares { writer.write(shares: shares) }
     }
     writeArray(statistics.dependencies) { writer, own in
       writer.writeVarint(UInt64(own.dependent))
@@ -38,6 +46,13 @@ extension ByteWriter {
     writeArray(statistics.groups) { writer, own in
       writer.writeArray(own.columns) { $0.writeVarint(UInt64($1)) }
       writer.write(own.distinctCount)
+    }
+  }
+
+  private mutating func write(shares: CommonShares) {
+    writeArray(shares.byFingerprint.sorted { $0.key < $1.key }) { writer, own in
+      writer.writeVarint(UInt64(own.key))
+      writer.write(own.value)
     }
   }
 
@@ -57,16 +72,25 @@ extension ByteWriter {
 extension ByteReader {
   package mutating func readTableStatistics() throws(CodingError) -> TableStatistics {
     let version = try readByte()
-    guard version & ~(derivedFlag | groupsFlag) == SchemaFormat.version else {
+    guard version & ~(derivedFlag | groupsFlag | sharesFlag) == SchemaFormat.version else {
       throw .malformed(what: "format version of table statistics")
     }
+    let hasShares = version & sharesFlag != 0
     var statistics = TableStatistics(storage: try readStorageID(), rowCount: try readFigure(), columns: [:])
     for _ in 0..<(try readCount()) {
       let id: UInt16 = try readNarrow()
-      statistics.columns[id] = try readColumnStatistics()
+      var column = try readColumnStatistics()
+      if hasShares { column.shares = try readShares() }
+      statistics.columns[id] = column
     }
     guard version & derivedFlag != 0 else { return statistics }
-    statistics.expressions = try readArray { reader throws(CodingError) in try reader.readExpressionStatistics() }
+    statistics.expressions = try readArray { reader throws(CodingError) in
+      var own = try reader.readExpressionStatistics()
+      guard hasShares else { return own }
+      own.values.shares = try reader.readShares()
+      own.termShares = try reader.readShares()
+      return own
+    }
     statistics.dependencies = try readArray { reader throws(CodingError) in
       ColumnDependency(of: try reader.readNarrow(), on: try reader.readNarrow(), degree: try reader.readFigure())
     }
@@ -96,6 +120,15 @@ extension ByteReader {
       common: try readArray(minimumSize: 9) { reader throws(CodingError) in
         ColumnStatistics.CommonValue(value: try reader.readDatum(), fraction: try reader.readDouble())
       }, bounds: try readArray { reader throws(CodingError) in try reader.readDatum() })
+  }
+
+  private mutating func readShares() throws(CodingError) -> CommonShares {
+    var shares = CommonShares()
+    for _ in 0..<(try readCount()) {
+      let fingerprint: UInt16 = try readNarrow()
+      shares.byFingerprint[fingerprint] = try readFigure()
+    }
+    return shares
   }
 
   private mutating func readFigure() throws(CodingError) -> Double {

@@ -45,16 +45,27 @@ extension TableStatistics {
   }
 
   package var hasValues: Bool {
-    !expressions.isEmpty
-      || columns.contains { $0.key != Self.partitionsID && (!$0.value.common.isEmpty || !$0.value.bounds.isEmpty) }
+    expressions.contains { $0.values.hasValues || !$0.terms.isEmpty }
+      || columns.contains { $0.key != Self.partitionsID && $0.value.hasValues }
   }
 
-  /// Counts and widths alone.
-  package var withoutValues: TableStatistics {
+  /// Counts, widths and shares alone.
+  fileprivate func withoutValues(at clusterVersion: UInt32) -> TableStatistics {
+    let keepsShares = clusterVersion >= ClusterVersion.commonShares
+    func withheld(_ given: ColumnStatistics) -> ColumnStatistics {
+      var own = given
+      if keepsShares, given.hasValues { own.shares = CommonShares(values: given.common, rowCount: rowCount) }
+      own.common = []
+      own.bounds = []
+      return own
+    }
     var bare = TableStatistics(storage: storage, rowCount: rowCount, columns: columns)
-    for id in columns.keys where id != Self.partitionsID {
-      bare.columns[id]?.common = []
-      bare.columns[id]?.bounds = []
+    for (id, column) in columns where id != Self.partitionsID { bare.columns[id] = withheld(column) }
+    for var own in expressions where keepsShares {
+      own.values = withheld(own.values)
+      if !own.terms.isEmpty { own.termShares = CommonShares(terms: own.terms, rowCount: rowCount) }
+      own.terms = [:]
+      bare.expressions.append(own)
     }
     bare.dependencies = dependencies
     bare.groups = groups
@@ -88,9 +99,13 @@ package struct ColumnStatistics: Sendable {
   package var common: [CommonValue]
   /// They cut the values that are not in `common` into parts of equal size: the least value, the cuts, the greatest.
   package var bounds: [Datum]
+  /// In a confined table they stand for `common`.
+  package var shares = CommonShares()
+
+  fileprivate var hasValues: Bool { !common.isEmpty || !bounds.isEmpty }
 
   /// Whether the column has values, and none of them is listed: its table is confined.
-  package var withholdsValues: Bool { common.isEmpty && bounds.isEmpty && distinctCount > 0 }
+  package var withholdsValues: Bool { !hasValues && distinctCount > 0 }
 
   package struct CommonValue: Sendable {
     package var value: Datum
@@ -115,6 +130,11 @@ package struct ColumnStatistics: Sendable {
 }
 
 extension CatalogSnapshot {
+  /// As the catalog may store them for this table.
+  package func storable(_ statistics: TableStatistics, of table: TableDescriptor) -> TableStatistics {
+    isConfined(table) ? statistics.withoutValues(at: clusterVersion) : statistics
+  }
+
   /// The statistics of a table's rows as they lie now; nil where it was not analyzed.
   package func statistics(of table: TableDescriptor) -> TableStatistics? {
     guard var found = statistics[table.id], found.storage == table.storage else { return nil }
@@ -144,6 +164,8 @@ package struct ExpressionStatistics: Sendable {
   package var termKind: TermKind?
   /// The most common terms, each with its part of all rows.
   package var terms: [IndexTerm: Double] = [:]
+  /// In a confined table they stand for `terms`.
+  package var termShares = CommonShares()
   /// The part of the rows that any other term is expected in.
   package var rareTermFraction = 0.0
 
@@ -184,4 +206,6 @@ extension ClusterVersion {
   /// From here on the statistics of a table may cover expressions, terms and several columns, and the catalog may hold
   /// statistics objects.
   package static let derivedStatistics: UInt32 = 13
+  /// From here on the statistics of a confined table have `CommonShares`.
+  package static let commonShares: UInt32 = 14
 }

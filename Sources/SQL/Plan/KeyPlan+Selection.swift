@@ -103,12 +103,16 @@ extension KeyPlan {
     var keys = self
     var points: [[UInt8]] = []
     var ranges: [KeyRange] = []
-    for address in list.elements {
-      for place in places {
-        guard case .elements(.call(let function, var arguments, let type)) = candidates[place] else { continue }
-        arguments[0] = .constant(address, .text)
-        keys.candidates[place] = .values([.call(function, arguments, SQLType(type.kind.element ?? type.kind))])
-      }
+    // Each call names the position of its column in the address, and the types of all columns.
+    let calls = places.compactMap { place -> (place: Int, position: Int, types: [SQLType])? in
+      guard case .elements(.call(_, let arguments, _)) = candidates[place],
+        case .constant(.int4(let position), _) = arguments[1]
+      else { return nil }
+      return (place, Int(position), arguments.dropFirst(2).map(\.type))
+    }
+    for case .text(let address) in list.elements {
+      guard let types = calls.first?.types, let key = RowAddress.key(of: address, types: types) else { continue }
+      for call in calls { keys.candidates[call.place] = .values([.constant(key[call.position], types[call.position])]) }
       switch try keys.selection(in: table, context) {
       case .points(let own): points += own
       case .ranges(let own): ranges += own

@@ -256,6 +256,30 @@ import Values
     #expect(rowsCached > 200, "\(seed)")
   }
 
+  @Test("Columns serve a read that began before them, if no row has changed since")
+  func earlierRead() throws {
+    let store = try Make.store()
+    let rows = (0..<Int32(40)).map { [.int4($0)] + Row(nulls: Self.table.columns.count - 1) }
+    var writes = try Self.table.writes(of: rows)
+    try store.commit(writes, at: HybridTime(microseconds: 10))
+    writes[7].packedRow = nil
+    try store.commit([writes[7]], at: HybridTime(microseconds: 20))
+    let executor = ReadExecutor(
+      reader: RowReader(store: store, codec: RowCodec(table: Self.table), historyCutoff: .zero, overlay: nil),
+      bounds: [Self.table.wholeRange], context: Make.context)
+    var read = TableRead(
+      table: Self.table.id, schemaVersion: Self.table.version, selection: .ranges([Self.table.wholeRange]),
+      pipeline: RowPipeline(
+        filter: .isNull(.column(2, .int8)), output: .rows(projection: [.column(0, .int4)], limit: nil)),
+      isOrdered: true)
+    read.usesColumnCache = true
+    for time in [100, 101] as [UInt64] { _ = try executor.execute(read, at: HybridTime(microseconds: time)) }
+    let later = try executor.execute(read, at: HybridTime(microseconds: 25))
+    #expect(later.rows.count == 39 && later.rowsCached == 39)
+    let earlier = try executor.execute(read, at: HybridTime(microseconds: 15))
+    #expect(earlier.rows.count == 40 && earlier.rowsCached < 39)
+  }
+
   @Test("A span gets further columns also where each scan reads only a part of it")
   func dividedSpan() throws {
     let table = Make.table()

@@ -59,6 +59,7 @@ struct ConfinementTests {
     try cluster.start()
     try run(on: 1, "CREATE TABLESPACE only_c WITH \(Self.rule(zones: "c"))")
     try confinedFromTheStart()
+    try commonValues()
     try confinedLater()
     try boundOfAStatement()
   }
@@ -95,6 +96,23 @@ struct ConfinementTests {
     #expect(try client.execute("FETCH ALL FROM sorted").rows.count == 5 * Self.rowCount - 1)
     try client.execute("COMMIT")
     #expect(try !files(with: "born", on: 3).isEmpty)
+  }
+
+  private func commonValues() throws {
+    try run(
+      on: 1, "CREATE TABLE skewed (id int PRIMARY KEY, v text, tags text[]) TABLESPACE only_c",
+      """
+      INSERT INTO skewed SELECT g, v, ARRAY[v] FROM generate_series(1, 1000) g, md5('skewed' || CASE WHEN g % 100 = 0 THEN g / 100 ELSE 0 END) v
+      """, "ANALYZE skewed")
+    let client = try PostgresConnection(cluster.targets[0])
+    for (condition, rowCounts) in [
+      ("v = md5('skewed0')", 980...1_000), ("v = md5('skewed1')", 1...5),
+      ("tags @> ARRAY[md5('skewed0')]", 980...1_000), ("tags @> ARRAY[md5('skewed1')]", 1...5),
+    ] {
+      let plan = try client.execute("EXPLAIN SELECT * FROM skewed WHERE \(condition)").rows[0][0] ?? ""
+      #expect(rowCounts.contains(plan.firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) } ?? 0), "\(condition): \(plan)")
+    }
+    #expect(try files(with: "skewed", on: 1, 2) == [])
   }
 
   private func confinedLater() throws {

@@ -164,6 +164,7 @@ extension Sample {
         "statistics of a group",
         .statistics(plain.id, derivedStatistics(of: plain, column, groups: [ColumnGroup([1, 2], distinctCount: 40)]))
       ),
+      ("statistics with shares", .statistics(plain.id, statisticsWithShares(of: plain))),
       ("statistics object", .table(statisticsObject(on: plain))),
     ]
   }
@@ -178,6 +179,17 @@ extension Sample {
     var object = TableDescriptor(Auxiliary(name: "s", .statistics(own), needs: [table.id]), schema: "public")
     object.id = TableID(16_600)
     return object
+  }
+
+  private static func statisticsWithShares(of table: TableDescriptor) -> TableStatistics {
+    var column = ColumnStatistics(
+      type: .int4, nullFraction: 0, averageWidth: 4, distinctCount: 9, common: [], bounds: [])
+    column.shares = CommonShares(byFingerprint: [7: 0.5, 4_000: 0.25])
+    var described = ExpressionStatistics(.column(0, .int4), values: column)
+    described.termShares = CommonShares(byFingerprint: [300: 0.125])
+    var statistics = TableStatistics(storage: table.storage, rowCount: 1_000, columns: [1: column])
+    statistics.expressions = [described]
+    return statistics
   }
 
   private static func derivedStatistics(

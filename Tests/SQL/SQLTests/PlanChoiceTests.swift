@@ -41,6 +41,8 @@ import Testing
       100
     ),
     ("SELECT * FROM parcels WHERE weight < 3 OR weight > 797", 30),
+    ("SELECT * FROM parcels WHERE weight IS NOT DISTINCT FROM 40", 10),
+    ("SELECT * FROM users u JOIN parcels p ON p.weight IS NOT DISTINCT FROM nullif(u.id, 2) WHERE u.id < 3", 30),
     ("SELECT * FROM parcels WHERE 40 IN (receiver, weight)", 30),
     ("SELECT * FROM users u JOIN parcels p ON u.id IN (p.receiver, p.weight) WHERE u.id < 3", 60),
     ("SELECT * FROM parcels p WHERE EXISTS (SELECT FROM users WHERE id = receiver AND id < 3 AND id < weight)", 99),

@@ -45,6 +45,13 @@ class Work:
     rows: int
     pairs: int
     round_trips: int
+    cached_rows: int
+    """Those of the rows that came from a column cache."""
+
+    @property
+    def weighted(self) -> float:
+        """In rows of the store, by about the ratios that `tools/bench costs` measures."""
+        return self.rows - self.cached_rows + self.cached_rows / 20 + self.pairs + 60 * self.round_trips
 
     @staticmethod
     def of(session: Session, sql: str, rolls_back: bool) -> "Work | Answer":
@@ -61,7 +68,8 @@ class Work:
             seen = max(seen, 1) * node.get("Actual Loops", 0)
             rows += seen if node["Node Type"] in TABLE_SCANS else 0
             pairs += seen if "Join Type" in node else 0
-        return Work(summary.get("Storage Rows Read", rows), pairs, summary.get("Storage Round Trips", 0))
+        trips = summary.get("Storage Round Trips", 0)
+        return Work(summary.get("Storage Rows Read", rows), pairs, trips, summary.get("Column Cache Rows", 0))
 
     def cliff(self, theirs: "Work") -> str:
         """Empty unless a count is out of proportion to PostgreSQL's rows and pairs."""

@@ -174,7 +174,7 @@ package struct CachedScan {
   {
     let (settings, watch) = (cache.settings, cache.watch(range))
     defer { cache.end(watch) }
-    var scan = try RowScan(reader.store, range, at: time)
+    var scan = try RowScan(reader.store, range, at: time, meetsTombstones: true)
     scan.newerWanted = settings.changesMax + 1
     var (rows, keys, span) = (PackedRows(reader.codec), Texts(), range)
     var isFull: Bool { keys.count == settings.rows.upperBound || rows.byteCount >= Self.segmentBytesMax }
@@ -192,7 +192,7 @@ package struct CachedScan {
     }
     var isKept = false
     if isFull || keys.count >= rowsMin {
-      let contents = ColumnCache.Contents(segment, byteCount: segment.byteCount, since: time)
+      let contents = ColumnCache.Contents(segment, byteCount: segment.byteCount, since: scan.unchangedSince)
       isKept = cache.keep(contents, of: span, newer: scan.newer.filter(span.contains), under: watch)
     } else {
       cache.forget(span)

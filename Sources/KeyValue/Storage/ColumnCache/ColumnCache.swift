@@ -29,7 +29,7 @@ package final class ColumnCache: Sendable {
   package struct Contents: Sendable {
     package let columns: any AnyObject & Sendable
     let byteCount: Int
-    /// The time at which the rows were read.
+    /// The time from which the store has had these rows.
     let since: HybridTime
 
     package init(_ columns: any AnyObject & Sendable, byteCount: Int, since: HybridTime) {

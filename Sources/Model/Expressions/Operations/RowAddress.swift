@@ -16,7 +16,13 @@ package enum RowAddress {
       default: writer.write(value)
       }
     }
-    return String(decoding: writer.bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+    var text: [UInt8] = []
+    text.reserveCapacity(2 * writer.bytes.count)
+    for byte in writer.bytes {
+      text.append(digits[Int(byte >> 4)])
+      text.append(digits[Int(byte & 15)])
+    }
+    return String(decoding: text, as: UTF8.self)
   }
 
   /// A text, or an array of texts, as `ctid` can be compared with it. A `tid` before or behind all rows becomes such a text.
@@ -35,9 +41,17 @@ package enum RowAddress {
 
   /// Nil for a text that is no address of a key of these types.
   package static func key(of text: String, types: [SQLType]) -> [Datum]? {
-    let halves = text.utf8.compactMap { digits.firstIndex(of: $0) }
-    guard halves.count == text.utf8.count, halves.count.isMultiple(of: 2) else { return nil }
-    var reader = ByteReader(stride(from: 0, to: halves.count, by: 2).map { UInt8(halves[$0] << 4 | halves[$0 + 1]) })
+    let digits = text.utf8Span.span
+    guard digits.count.isMultiple(of: 2) else { return nil }
+    var bytes = [UInt8](repeating: 0, count: digits.count / 2)
+    for place in digits.indices {
+      switch digits[place] {
+      case UInt8(ascii: "0")...UInt8(ascii: "9"): bytes[place / 2] = bytes[place / 2] << 4 | digits[place] & 15
+      case UInt8(ascii: "a")...UInt8(ascii: "f"): bytes[place / 2] = bytes[place / 2] << 4 | (digits[place] & 15 + 9)
+      default: return nil
+      }
+    }
+    var reader = ByteReader(bytes)
     func word() throws(CodingError) -> UInt64 { (try reader.readFixed() as UInt64).byteSwapped }
     func next(_ kind: TypeKind) throws(CodingError) -> Datum {
       switch kind {

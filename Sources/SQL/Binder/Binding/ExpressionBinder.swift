@@ -470,7 +470,11 @@ package struct ExpressionBinder {
     if isAddress(bound, writtenAs: operand) {
       values = try values.map { value throws(SQLError) in try asAddress(value) }
     }
-    if bound.isVolatile || readsVolatileCall(bound), let tests = comparisons(operand, elements, values, at: location) {
+    // Each of the types of text, and each collation, has an equality of its own.
+    let textKinds = Set(values.map(\.type).filter { $0.representation == .text }.map(\.kind)).subtracting([.unknown])
+    if bound.isVolatile || readsVolatileCall(bound) || textKinds.count > 1,
+      let tests = comparisons(operand, elements, values, at: location)
+    {
       try rewind(to: before)
       return try connective(tests, isOr: true)
     }
@@ -496,7 +500,7 @@ package struct ExpressionBinder {
     return .inList(try coerce(bound, to: plain, .implicit, at: operand.location), values)
   }
 
-  /// PostgreSQL computes the operand of IN again for each element that reads the row (`transformAExprIn`).
+  /// PostgreSQL computes and compares the operand of IN anew for each element that reads the row (`transformAExprIn`).
   /// - Returns: the operands of an OR; nil where no element does.
   private func comparisons(
     _ operand: ExpressionSyntax, _ elements: [ExpressionSyntax], _ values: [Expression], at location: Int?

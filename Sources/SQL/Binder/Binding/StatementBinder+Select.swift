@@ -150,7 +150,7 @@ extension StatementBinder {
       limit: try bindCount(syntax.limit, "LIMIT"), offset: try bindCount(syntax.offset, "OFFSET"),
       hasTies: syntax.hasTies, visibleCount: visibleCount, columns: columns)
     switch source {
-    case .table where !context.isInPartition: plan.alias = scopes.list.first?.name
+    case .table where !context.isInPartition, .common: plan.alias = scopes.list.first?.name
     case .subquery(let query) where query.securedTable != nil: plan.alias = scopes.list.first?.name
     default: break
     }

@@ -204,9 +204,25 @@ final class Lookups {
 
   /// Cuts ranges where any of them begins or ends. Each of them then consists of whole pieces.
   private static func pieces(of ranges: [KeyRange]) -> [KeyRange] {
-    let covered = ranges.merged
-    let bounds = Set(ranges.flatMap { [$0.lower, $0.upper] }).sorted(by: KeyRange.isLess)
-    return zip(bounds, bounds.dropFirst()).compactMap { covered.contains($0) ? KeyRange(lower: $0, upper: $1) : nil }
+    let ranges = ranges.filter { !$0.isEmpty }
+    var lowers = ranges.map(\.lower).sorted(by: KeyRange.isLess)[...]
+    var pieces: [KeyRange] = []
+    var start: [UInt8] = []
+    var openCount = 0
+    func cut(at bound: [UInt8]) {
+      if openCount > 0, start != bound { pieces.append(KeyRange(lower: start, upper: bound)) }
+      start = bound
+    }
+    for upper in ranges.map(\.upper).sorted(by: KeyRange.isLess) {
+      while let lower = lowers.first, KeyRange.isLess(lower, upper) {
+        cut(at: lower)
+        openCount += 1
+        lowers.removeFirst()
+      }
+      cut(at: upper)
+      openCount -= 1
+    }
+    return pieces
   }
 }
 

@@ -50,14 +50,13 @@ package struct TableAnalysis: Sendable {
     var own = self
     own.transaction = transaction
     let statistics = try await own.describe(table, in: [table.wholeRange])
-    return own.catalog.isConfined(table) ? statistics.withoutValues : statistics
+    return own.catalog.storable(statistics, of: table)
   }
 
   package func publish(_ statistics: TableStatistics, of id: TableID) async throws(SQLError) {
     guard let table = catalog.tables[id] else { return }
     let isConfined = catalog.isConfined(table)
-    _ = try await dataPlane.change(
-      .describe(id, isConfined ? statistics.withoutValues : statistics), deadline: deadline)
+    _ = try await dataPlane.change(.describe(id, catalog.storable(statistics, of: table)), deadline: deadline)
     if isConfined, statistics.hasValues, holdableRanges(of: table) == [table.wholeRange] {
       keepValues(of: statistics, in: [table.wholeRange], for: id)
     }

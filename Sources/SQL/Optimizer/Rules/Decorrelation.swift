@@ -13,6 +13,40 @@ struct Decorrelation: RewriteRule {
 
   func apply(to root: Relation, needing: Set<Int>) -> Relation {
     let relation = root.over(root.inputs.map { apply(to: $0, needing: []) })
+    let plain = decorrelated(relation)
+    return plain === relation ? belowOutput(relation) ?? relation : plain
+  }
+
+  /// The output of a `LATERAL` query may fail for rows that no left row asks for. Above the join it sees only the others.
+  /// - Returns: nil unless that leaves a plain join.
+  private func belowOutput(_ relation: Relation) -> Relation? {
+    guard case .join(let join) = relation.operation, join.type.yieldsPartners, !join.parameters.isEmpty else {
+      return nil
+    }
+    var right = relation.inputs[1]
+    var outputs: [[Relation.Computed]] = []
+    while case .compute(let computed) = right.operation {
+      outputs.insert(computed, at: 0)
+      right = right.input
+    }
+    guard outputs.joined().contains(where: \.value.mayFail), !relation.inputs[1].isVolatile,
+      join.conditions.columnsUsed.isDisjoint(with: outputs.joined().map(\.column.id))
+    else { return nil }
+    let matched = planning.newColumn(.boolean)
+    let marked = right.computing([.init(column: matched, value: .constant(.bool(true), .boolean))])
+    let bare = relation.over([relation.inputs[0], marked])
+    guard case let plain = decorrelated(bare), plain !== bare else { return nil }
+    return outputs.reduce(plain) { rows, computed in
+      rows.computing(
+        computed.map { own in
+          let clause = WhenClause(condition: matched.value, result: own.value.putting(parameters: join.parameters))
+          return .init(column: own.column, value: .when([clause], otherwise: nil, own.column.type))
+        })
+    }
+  }
+
+  /// - Returns: the relation itself where it stays as it is.
+  private func decorrelated(_ relation: Relation) -> Relation {
     guard case .join(var join) = relation.operation else { return relation }
     var right = relation.inputs[1]
     switch join.type {

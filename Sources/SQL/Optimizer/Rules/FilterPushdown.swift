@@ -109,16 +109,21 @@ struct FilterPushdown: RewriteRule {
     }
   }
 
-  /// Whether a condition has one result for all rows that agree in some keys.
+  /// Whether a condition has one result for all rows that agree in some keys, and may run before they are compared.
   private func isDetermined(_ condition: Expression, by keys: [Expression]) -> Bool {
     let computed = keys.filter {
       !$0.operands.isEmpty && KeyPlanner.hasExactKeys($0.type.kind) && !$0.type.kind.equatesOtherBytes
     }
+    let plain = Set(keys.compactMap { planning.column($0)?.id })
+    if condition.reads(only: plain) { return true }
+    // No column has this id.
+    let key = planning.facts.count
     let rest = condition.replacing { node in
       let isKey = computed.contains { $0.isSame(as: node) && $0.type.kind.hasSameOrder(as: node.type.kind) }
-      return isKey ? .constant(.null, node.type) : nil
+      return isKey ? .column(key, node.type) : nil
     }
-    return rest.reads(only: Set(keys.compactMap { planning.column($0)?.id }))
+    // PostgreSQL tests it above, where another condition may keep it from failing.
+    return rest.reads(only: plain.union([key])) && !rest.mayFail
   }
 
   private func push(_ conditions: [Expression], throughBarrier barrier: Relation, everywhere: Bool) -> Relation {

@@ -200,7 +200,7 @@ struct GuardingSubqueries {
     if case .filter(let conditions) = relation.operation, let scan = relation.input.scannedTable {
       return relation.input.filtered(by: staying(conditions, of: scan))
     }
-    if case .filter(let conditions) = relation.operation, case .source = relation.input.operation {
+    if case .filter(let conditions) = relation.operation, relation.input.isScannedAsWhole {
       let (moved, rest) = conditions.divided { $0.mayFail && order.cost(of: $0) >= cost }
       taken += moved
       return moved.isEmpty ? relation : relation.input.filtered(by: rest)
@@ -221,6 +221,17 @@ struct GuardingSubqueries {
     }
     inputs[0] = taking(from: inputs[0], scanWith: read, costing: cost, into: &taken)
     return relation.over(inputs)
+  }
+}
+
+extension Relation {
+  /// Whether PostgreSQL tests the conditions above it in one list, as it tests those of a table.
+  fileprivate var isScannedAsWhole: Bool {
+    switch operation {
+    case .source, .limit, .window, .unique, .group: true
+    case .compute: input.isScannedAsWhole
+    default: false
+    }
   }
 }
 

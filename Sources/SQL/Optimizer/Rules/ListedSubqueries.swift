@@ -32,8 +32,6 @@ final class ListedSubqueries: RewriteRule {
   private let estimator: RowEstimator
   /// The subqueries that run before the whole query.
   private var first: [(value: OuterValue, rows: Relation)] = []
-  /// By the columns of the subqueries' values.
-  private var lists: [Int: List] = [:]
 
   private static let expectedRowsMax = 500.0
   private static let valuesMax: Int32 = 2_000
@@ -52,8 +50,9 @@ final class ListedSubqueries: RewriteRule {
       first = zip(values, root.inputs).map { ($0, $1) }
       body = root.input
     }
+    let givenCount = first.count
     let listed = listing(body)
-    return lists.isEmpty ? root : Relation(.initPlan(first.map(\.value)), first.map(\.rows) + [listed])
+    return first.count == givenCount ? root : Relation(.initPlan(first.map(\.value)), first.map(\.rows) + [listed])
   }
 
   private func listing(_ given: Relation) -> Relation {
@@ -62,19 +61,22 @@ final class ListedSubqueries: RewriteRule {
     let relation = given.over(given.inputs.map(listing))
     guard case .filter(let conditions) = relation.operation else { return relation }
     var rows = relation.input
+    // They serve only this filter: above an outer join or a group, a test has other inputs than the subquery had.
+    var lists: [Int: List] = [:]
     var tests: [Expression] = []
     for condition in conditions {
       let read = rows.subqueryJoins.filter { condition.columnsUsed.contains($0.column) }
       if !condition.mayFail, !read.isEmpty, read.allSatisfy({ membership(of: $0.relation) != nil }) {
-        rows = adding(listsFor: condition.columnsUsed, to: rows)
+        rows = adding(listsFor: condition.columnsUsed, to: rows, &lists)
       }
-      tests += forms(of: condition)
+      tests += forms(of: condition, by: lists)
     }
     return tests.count == conditions.count ? relation : rows.filtered(by: tests)
   }
 
   /// Of a condition whose subqueries have lists: its test by these lists, and its test where one of them is missing.
-  private func forms(of condition: Expression) -> [Expression] {
+  /// - Parameter lists: by the columns of the subqueries' values.
+  private func forms(of condition: Expression, by lists: [Int: List]) -> [Expression] {
     let missing = condition.columnsUsed.sorted().compactMap { lists[$0]?.isMissing }
     guard !missing.isEmpty, !condition.mayFail else { return [condition] }
     let isMissing = missing.count == 1 ? missing[0] : .or(missing)
@@ -117,9 +119,9 @@ final class ListedSubqueries: RewriteRule {
   }
 
   /// The same rows, in which the subqueries with these values run only where their lists are missing.
-  private func adding(listsFor columns: Set<Int>, to relation: Relation) -> Relation {
+  private func adding(listsFor columns: Set<Int>, to relation: Relation, _ lists: inout [Int: List]) -> Relation {
     guard !relation.subqueryJoins.isEmpty else { return relation }
-    let left = adding(listsFor: columns, to: relation.inputs[0])
+    let left = adding(listsFor: columns, to: relation.inputs[0], &lists)
     guard case .join(var join) = relation.operation, let column = join.type.value, columns.contains(column.id),
       let membership = membership(of: relation), var list = try? self.list(of: membership)
     else { return relation.over([left] + relation.inputs.dropFirst()) }

@@ -1,15 +1,18 @@
 import Expressions
 
 /// What the steps of a query cost, in microseconds, roughly. Only their ratios decide.
+///
+/// `tools/bench costs` measures them on one node. A look-up costs ten times less where its row is cached, so the model takes the mean.
 enum Cost {
   /// A read of a relation: a call at its leader, or else a request.
   static let read = 25.0
   /// The same inside of a loop, whose runs share their requests.
   static let repeatedRead = 1.5
-  /// A key, or the beginning of a range.
+  /// The beginning of a range, and a whole key.
   static let seek = 2.0
+  static let point = 1.0
   /// A row that a tablet looks at.
-  static let scanned = 0.4
+  static let scanned = 0.45
   /// The same in a large table whose columns a node may cache, and in one that it has cached.
   static let cacheable = 0.2
   static let cached = 0.02
@@ -19,7 +22,7 @@ enum Cost {
   static let row = 0.35
   static let rowInColumns = 0.08
   /// The row that an index entry leads to.
-  static let fetch = 3.0
+  static let fetch = 2.7
   /// A row in a hash table, or looked up there.
   static let hashed = 0.12
   static let hashTable = 15.0

@@ -343,6 +343,13 @@ struct JoinGraph {
     if !unit.join.parameters.isEmpty { return known }
     return max(1, min(known, isFiltered ? unit.rows : unit.storedRows))
   }
+
+  /// The different values that a loop's parameter takes.
+  func runCount(of value: Expression) -> Double {
+    guard let column = value.plainColumn, let unit = unitOfColumn[column], units[unit].relation.hasOneValue(in: column)
+    else { return distinctCount(of: value) }
+    return 1
+  }
 }
 
 extension Relation {

@@ -52,15 +52,19 @@ extension JoinKey {
     return try? FunctionCatalog.bindOperator("=", left: wide, right: converted(narrow, to: SQLType(wide.type.kind)))
   }
 
-  /// NULL where the cast would fail: such a value equals none of that type.
+  /// Where the cast would fail, an instant that no value of that type equals. With NULL, `NOT IN` would be unknown.
   private static func converted(_ value: Expression, to type: SQLType) throws(SQLError) -> Expression {
+    func constant(_ instant: Int64) -> Expression {
+      .constant(type.kind == .timestamp ? .timestamp(instant) : .timestampTZ(instant), type)
+    }
     func test(_ name: String, _ instant: Int64) throws(SQLError) -> Expression {
-      let bound: Datum = type.kind == .timestamp ? .timestamp(instant) : .timestampTZ(instant)
-      return try FunctionCatalog.bindOperator(name, left: value, right: .constant(bound, type))
+      try FunctionCatalog.bindOperator(name, left: value, right: constant(instant))
     }
     let range = DateTime.timestampRange
     let isWithin = Expression.and([try test(">=", range.lowerBound), try test("<=", range.upperBound - 1)])
     let fits = Expression.or([isWithin, try test("=", .min), try test("=", .max)])
-    return .when([WhenClause(condition: fits, result: .cast(value, to: type, isExplicit: false))], otherwise: nil, type)
+    let cast = WhenClause(condition: fits, result: .cast(value, to: type, isExplicit: false))
+    return .when(
+      [cast, WhenClause(condition: .not(.isNull(value)), result: constant(range.upperBound))], otherwise: nil, type)
   }
 }

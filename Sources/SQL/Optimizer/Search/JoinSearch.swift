@@ -313,7 +313,7 @@ final class JoinSearch {
     guard let (inner, loop) = loops[key] else { return nil }
     var runs = way.rows
     if loop.repetition == .shared || loop.repetition == .sharedInTurn {
-      runs = min(runs, loop.parameters.reduce(1) { $0 * graph.distinctCount(of: $1.value) })
+      runs = min(runs, loop.parameters.reduce(1) { $0 * graph.runCount(of: $1.value) })
     }
     // Perhaps no row asks for the only run, while a hash join always reads its right side.
     if loop.premise != nil, loop.parameters.isEmpty { runs *= 0.8 }

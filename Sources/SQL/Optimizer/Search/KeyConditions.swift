@@ -7,6 +7,12 @@ extension Expression {
   var conditionsOnKey: [Expression] {
     switch self {
     case .not(.and(let parts)) where isLeakproof: return [.or(parts.map(Simplifier.negated))]
+    case .not(.isDistinct(let column, let value)) where isLeakproof && !value.readsColumns:
+      guard case .column(_, let type) = column, KeyPlanner.hasExactKeys(type.kind), !type.kind.equatesOtherBytes,
+        let equality = try? FunctionCatalog.bindOperator("=", left: column, right: value)
+      else { break }
+      if case .constant(let known, _) = value { return [known.isNull ? .isNull(column) : equality] }
+      return [.or([equality, .and([.isNull(column), .isNull(value)])])]
     case .call(let function, let sides, _) where Comparison(function) != nil && isLeakproof:
       guard let comparison = Comparison(function), sides[0].readsColumns, !sides[1].readsColumns else { break }
       let form: (Comparison, Expression)? =

@@ -220,6 +220,8 @@ final class Search {
       estimate = estimate.delayed(by: planning.penalty(.incrementalSort))
       node = PlanNode(.sort(keys, presortedCount: ordered.sortedCount), [node], columns: node.columns, estimate)
     }
+    // The ordered path may end before a row whose key fails, while a hash table hands that row to each run.
+    if goal.isRepeated, goal.share < 1, input.nodes.contains(where: \.hashesFailingKey) { return node }
     // Where the rows are more than expected, the sort reads all of them, and the ordered path still only the first.
     let margin = goal.share < 1 && hasFewTies ? Cost.read + Cost.ofUnwanted(rows * (1 - own.share)) : 0
     return node.estimate.cost(of: own.share) <= whole.estimate.cost(of: own.share) + margin ? node : whole
@@ -288,6 +290,10 @@ final class Search {
 }
 
 extension PlanNode {
+  fileprivate var hashesFailingKey: Bool {
+    if case .hashed(let keys) = operation { keys.contains(where: \.right.mayFail) } else { false }
+  }
+
   static func append(_ branches: [PlanNode], columns: [PlanColumn], order: [SortKey]) -> PlanNode {
     let all = branches.map(\.estimate)
     let startup = order.isEmpty ? all.first?.startup ?? 0 : all.reduce(0) { $0 + $1.startup }

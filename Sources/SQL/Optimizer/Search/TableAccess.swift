@@ -159,7 +159,7 @@ struct TableAccess {
     let unseen = !isWhole ? 0 : facts.isAnalyzed ? Self.unseenRows : 9 * lookedAt
     let work =
       (lookedAt + unseen) * (perRow * order.factor + Cost.of(filter?.conjuncts ?? [])) + min(rows, lookedAt) * perOutput
-    var estimate = estimate(seeks: seekCount(of: keys), work: setUp + work, goal)
+    var estimate = estimate(by: keys, work: setUp + work, goal)
     // A loop whose condition finds nothing reads all rows each time.
     if goal.isRepeated, isWhole, filter != nil, order.count == 0 { estimate.startup = estimate.total }
     let penalty = planning.penalty(isWhole && order.count == 0 ? .sequentialScan : .indexScan)
@@ -215,7 +215,7 @@ struct TableAccess {
     return Way(
       access: covers ? .indexOnly(path) : .index(path), filter: covers ? filter : .conjunction(written),
       direction: order.direction, sortedCount: order.count, rowsLookedAt: lookedAt,
-      estimate: estimate(seeks: seekCount(of: keys), work: work, goal).delayed(by: before), isWhole: isWhole,
+      estimate: estimate(by: keys, work: work, goal).delayed(by: before), isWhole: isWhole,
       isGuess: !keys.isPoints && !chosen.allSatisfy(selectivity.knows))
   }
 
@@ -262,9 +262,13 @@ struct TableAccess {
     }
   }
 
-  private func estimate(seeks: Double, work: Double, _ goal: Goal) -> Estimate {
-    let startup = (goal.isRepeated ? Cost.repeatedRead : Cost.read) + Cost.seek
-    return Estimate(rows: rows, startup: startup, total: startup + (seeks - 1) * Cost.seek + work)
+  private func estimate(by keys: KeyPlan, work: Double, _ goal: Goal) -> Estimate {
+    estimate(seeks: seekCount(of: keys), each: keys.isPoints ? Cost.point : Cost.seek, work: work, goal)
+  }
+
+  private func estimate(seeks: Double, each: Double = Cost.seek, work: Double, _ goal: Goal) -> Estimate {
+    let startup = (goal.isRepeated ? Cost.repeatedRead : Cost.read) + each
+    return Estimate(rows: rows, startup: startup, total: startup + (seeks - 1) * each + work)
   }
 
   /// How many of the first keys of the goal's order a relation's keys have: the key columns behind those with one value, all in their

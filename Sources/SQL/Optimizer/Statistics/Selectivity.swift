@@ -186,6 +186,9 @@ struct Selectivity {
       if comparison == .notEqual { return 1 - equality(operands[1 - fixed], values.value(of: operands[fixed])) }
     case .isNull(let operand):
       if let known = statistics(of: operand) { return known.nullFraction }
+    case .not(.isDistinct(let operand, let value)) where !value.readsColumns:
+      let known = values.value(of: value)
+      return known?.isNull == true ? part(.isNull(operand)) : equality(operand, known)
     case .not(let operand): return tried(condition)?.fraction ?? 1 - part(operand)
     default: break
     }
@@ -205,11 +208,12 @@ struct Selectivity {
     if value?.isNull == true { return 0 }
     let mean = distinctCount(of: operand).map { 1 / max(1, $0) } ?? Self.equality
     guard let column = statistics(of: operand) else { return mean }
-    guard let value, !column.withholdsValues, operand.type.kind == column.type || operand.isWidening else {
+    guard let value, operand.type.kind == column.type || operand.isWidening else {
       return (1 - column.nullFraction) * mean
     }
     if let common = column.common.first(where: { column.order($0.value, value) == 0 }) { return common.fraction }
-    let others = max(1, column.distinctCount - Double(column.common.count))
+    if let share = column.shares.share(of: value) { return share }
+    let others = max(1, column.distinctCount - Double(column.commonFractions.count))
     // Values may have come since the sample.
     return max(column.uncommonFraction / others, 1e-7)
   }
@@ -290,6 +294,7 @@ struct Selectivity {
       case nil: return FunctionCatalog.operatorName(of: function) == nil ? Self.inequality : Self.equality
       }
     case .isNull: return Self.equality
+    case .isDistinct: return 1 - 1 / max(1, condition.operands.compactMap(distinctCount).max() ?? 1 / Self.equality)
     case .quantified(_, let operand, _, isAll: false): return listed(operand, count: 10)
     default: return 0.5
     }
@@ -297,7 +302,9 @@ struct Selectivity {
 }
 
 extension ColumnStatistics {
-  fileprivate var uncommonFraction: Double { max(0, 1 - nullFraction - common.reduce(0) { $0 + $1.fraction }) }
+  /// The largest first.
+  fileprivate var commonFractions: [Double] { shares.isEmpty ? common.map(\.fraction) : shares.all }
+  fileprivate var uncommonFraction: Double { max(0, 1 - nullFraction - commonFractions.reduce(0, +)) }
 
   /// How one of its values compares with another, which may be of a neighbouring type; nil where that cannot be told.
   fileprivate func order(_ own: Datum, _ other: Datum) -> Int? {
@@ -316,9 +323,9 @@ extension ColumnStatistics {
 
   /// Whether its most common value has few more rows than its rarest one. A sample makes some values common by chance.
   func isEven(among rowCount: Double) -> Bool {
-    let others = distinctCount - Double(common.count)
+    let others = distinctCount - Double(commonFractions.count)
     let rarest = others < 1 ? 0 : uncommonFraction / others
-    return (common.first?.fraction ?? 0) <= 8 * max(8 / rowCount, rarest)
+    return (commonFractions.first ?? 0) <= 8 * max(8 / rowCount, rarest)
   }
 
   /// The part of the rows within a range of texts.

@@ -59,7 +59,7 @@ extension ExpressionStatistics {
     case .any(let ranges):
       return either(
         ranges.map { range in
-          if range.isSingle { return terms[range.first] ?? rareTermFraction }
+          if range.isSingle { return terms[range.first] ?? termShares.share(ofTerm: range.first) ?? rareTermFraction }
           let within = terms.filter { !KeyRange.isLess($0.key, range.first) && !KeyRange.isLess(range.last, $0.key) }
           return either(within.values.sorted() + [4 * rareTermFraction])
         })

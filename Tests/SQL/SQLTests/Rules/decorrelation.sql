@@ -45,6 +45,25 @@ left join (p.id = u.id)
   compute true -> v1
     scan parcels
 
+-- changes: an output that may fail moves above the join
+SELECT * FROM users u LEFT JOIN LATERAL (SELECT coalesce(100 / weight, 0) FROM parcels p WHERE p.id - 1 = u.id * 2) l ON true WHERE u.id < 9
+----
+left apply u.id
+  scan users (u.id < 9)
+  compute COALESCE((100 / p.weight), 0), true -> v1, v2
+    scan parcels ((p.id - 1) = ($2 * 2))
+=>
+compute CASE WHEN v3 THEN COALESCE((100 / p.weight), 0) ELSE NULL END, CASE WHEN v3 THEN true ELSE NULL END -> v1, v2
+  left join ((p.id - 1) = (u.id * 2))
+    scan users (u.id < 9)
+    compute true -> v3
+      scan parcels
+
+-- keeps: the condition of the join reads that output
+SELECT * FROM users u LEFT JOIN LATERAL (SELECT 100 / weight AS share FROM parcels p WHERE p.id = u.id) l ON share > u.town
+----
+?
+
 -- keeps: a limit counts the rows of each run
 SELECT * FROM users u, LATERAL (SELECT id FROM parcels p WHERE p.receiver = u.id ORDER BY id LIMIT 2) l
 ----

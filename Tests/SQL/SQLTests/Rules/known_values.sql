@@ -1,9 +1,9 @@
--- changes: a value that may imply the predicate of an index
-SELECT id FROM parcels WHERE sender = extract(year FROM now())::int * 0 + 1 AND weight = 7
+-- changes: the elements of an array bound a key
+SELECT id FROM parcels WHERE id > ANY (ARRAY[790, 795 + extract(year FROM now())::int * 0])
 ----
-scan parcels (parcels.sender = (((extract('year'::text, now()))::integer * 0) + 1)), (parcels.weight = 7)
+scan parcels (parcels.id > ANY (ARRAY[790, (795 + ((extract('year'::text, now()))::integer * 0))]))
 =>
-scan parcels (parcels.sender = (((extract('year'::text, now()))::integer * 0) + 1)), (parcels.weight = 7)
+scan parcels (parcels.id > ANY ('{790,795}'::integer[]))
 
 -- keeps: no index depends on the value
 SELECT id FROM parcels WHERE receiver = extract(year FROM now())::int * 0 + 1

@@ -83,6 +83,33 @@ initPlan CASE WHEN (cardinality(v3) <= 2000) THEN v3 ELSE NULL END, CASE WHEN (c
             scan users (users.town = 2), ($1 IS NULL)
         scan users (users.town = 3), ($2 IS NULL)
 
+-- changes: only the filter right above the subquery tests its list
+SELECT u.id FROM users u LEFT JOIN (SELECT * FROM (SELECT id, weight, receiver IN (SELECT id FROM users WHERE town = 2) AS is_near FROM parcels) p WHERE is_near OR weight = 7) p USING (id) WHERE is_near IS NULL
+----
+filter (v1 IS NULL)
+  left join (u.id = parcels.id)
+    scan users
+    compute true -> v2
+      filter (v1 OR (parcels.weight = 7))
+        quantified join (parcels.receiver = users.id) -> v1
+          scan parcels
+          scan users (users.town = 2)
+=>
+initPlan CASE WHEN (cardinality(v3) <= 2000) THEN v3 ELSE NULL END
+  array join users.id -> v3
+    values
+    limit '2001'::bigint
+      scan users (users.town = 2)
+  filter (v1 IS NULL)
+    left join (u.id = parcels.id)
+      scan users
+      compute true -> v2
+        filter CASE WHEN ($1 IS NULL) THEN true ELSE ((parcels.receiver = ANY ($1)) OR (parcels.weight = 7)) END, (($1 IS NOT NULL) OR (v1 OR (parcels.weight = 7)))
+          compute CASE WHEN ($1 IS NULL) THEN v4 ELSE (parcels.receiver = ANY ($1)) END -> v1
+            quantified join (parcels.receiver = users.id) -> v4
+              scan parcels
+              scan users (users.town = 2), ($1 IS NULL)
+
 -- keeps: a long subquery
 SELECT id FROM parcels WHERE id IN (SELECT weight FROM parcels) OR sender = 1
 ----

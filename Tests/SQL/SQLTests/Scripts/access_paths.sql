@@ -237,10 +237,10 @@ Nested Loop
         ->  Index Scan using people_email_key on people p
               Index Cond: (email = 'e30'::text)
               Tablets: 1 of 1
-        ->  Index Scan using people_boss_idx on people s
-              Index Cond: (boss = p.id)
-  ->  Index Scan using people_pkey on people b
-        Index Cond: (id = p.boss)
+        ->  Index Scan using people_pkey on people b
+              Index Cond: (id = p.boss)
+  ->  Index Scan using people_boss_idx on people s
+        Index Cond: (boss = p.id)
 EXPLAIN
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT s.name, b.name FROM people p JOIN people s ON s.boss = p.id JOIN people b ON b.id = p.boss WHERE p.email = 'e30';
@@ -248,17 +248,17 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT s.name, b.name FROM
 QUERY PLAN:text
 Nested Loop (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Nested Loop (actual rows=3 loops=1)
+  ->  Nested Loop (actual rows=1 loops=1)
         ->  Index Scan using people_email_key on people p (actual rows=1 loops=1)
               Index Cond: (email = 'e30'::text)
               Tablets: 1 of 1
               Storage Rows Read: 2
-        ->  Index Scan using people_boss_idx on people s (actual rows=3 loops=1)
-              Index Cond: (boss = p.id)
-              Storage Rows Read: 6
-  ->  Index Scan using people_pkey on people b (actual rows=1 loops=1)
-        Index Cond: (id = p.boss)
-        Storage Rows Read: 1
+        ->  Index Scan using people_pkey on people b (actual rows=1 loops=1)
+              Index Cond: (id = p.boss)
+              Storage Rows Read: 1
+  ->  Index Scan using people_boss_idx on people s (actual rows=3 loops=1)
+        Index Cond: (boss = p.id)
+        Storage Rows Read: 6
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT count(s.name) FROM people p JOIN people s ON s.boss = p.id;

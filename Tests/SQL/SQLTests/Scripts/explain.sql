@@ -14,7 +14,7 @@ CREATE TABLE
 EXPLAIN SELECT abalance FROM acc WHERE aid = 5;
 ----
 QUERY PLAN:text
-Index Scan using acc_pkey on acc  (cost=27.00..27.75 rows=1 width=4)
+Index Scan using acc_pkey on acc  (cost=26.00..26.80 rows=1 width=4)
   Index Cond: (aid = 5)
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
@@ -130,8 +130,8 @@ QUERY PLAN:json
       "Alias": "acc",
       "Parallel Aware": false,
       "Async Capable": false,
-      "Startup Cost": 27.00,
-      "Total Cost": 27.75,
+      "Startup Cost": 26.00,
+      "Total Cost": 26.80,
       "Plan Rows": 1,
       "Plan Width": 4,
       "Index Cond": "(aid = 5)",
@@ -229,7 +229,7 @@ INSERT 0 20
 EXPLAIN SELECT v FROM spans WHERE k BETWEEN 3 AND 102;
 ----
 QUERY PLAN:text
-Index Scan using spans_pkey on spans  (cost=27.00..30.75 rows=5 width=4)
+Index Scan using spans_pkey on spans  (cost=27.00..31.00 rows=5 width=4)
   Index Cond: ((k >= 3) AND (k <= 102))
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
@@ -238,9 +238,9 @@ EXPLAIN
 EXPLAIN SELECT sum(v) FROM spans WHERE k > 3 AND 7 >= k AND v > 0;
 ----
 QUERY PLAN:text
-Aggregate  (cost=29.80..29.85 rows=1 width=8)
+Aggregate  (cost=30.05..30.10 rows=1 width=8)
   Runs At: leader of tablet 1000
-  ->  Index Scan using spans_pkey on spans  (cost=0.00..29.80 rows=2 width=4)
+  ->  Index Scan using spans_pkey on spans  (cost=0.00..30.05 rows=2 width=4)
         Index Cond: ((k > 3) AND (k <= 7))
         Storage Filter: ((7 >= k) AND (v > 0))
         Tablets: 1 of 1
@@ -249,9 +249,9 @@ EXPLAIN
 EXPLAIN SELECT v FROM spans WHERE k >= 1 AND k < 1001 ORDER BY k LIMIT 2;
 ----
 QUERY PLAN:text
-Limit  (cost=27.00..28.50 rows=2 width=4)
+Limit  (cost=27.00..28.60 rows=2 width=4)
   Runs At: leader of tablet 1000
-  ->  Index Scan using spans_pkey on spans  (cost=27.00..30.75 rows=5 width=8)
+  ->  Index Scan using spans_pkey on spans  (cost=27.00..31.00 rows=5 width=8)
         Index Cond: ((k >= 1) AND (k < 1001))
         Tablets: 1 of 1
 EXPLAIN
@@ -259,7 +259,7 @@ EXPLAIN
 EXPLAIN SELECT v FROM spans WHERE k BETWEEN 1 AND 1001;
 ----
 QUERY PLAN:text
-Index Scan using spans_pkey on spans  (cost=27.00..30.75 rows=5 width=4)
+Index Scan using spans_pkey on spans  (cost=27.00..31.00 rows=5 width=4)
   Index Cond: ((k >= 1) AND (k <= 1001))
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
@@ -268,7 +268,7 @@ EXPLAIN
 EXPLAIN SELECT v FROM spans WHERE k BETWEEN -2147483648 AND 2147483647;
 ----
 QUERY PLAN:text
-Index Scan using spans_pkey on spans  (cost=27.00..30.75 rows=5 width=4)
+Index Scan using spans_pkey on spans  (cost=27.00..31.00 rows=5 width=4)
   Index Cond: ((k >= '-2147483648'::integer) AND (k <= 2147483647))
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
@@ -277,7 +277,7 @@ EXPLAIN
 EXPLAIN SELECT v FROM spans WHERE k >= 5;
 ----
 QUERY PLAN:text
-Index Scan using spans_pkey on spans  (cost=27.00..277.00 rows=333 width=4)
+Index Scan using spans_pkey on spans  (cost=27.00..293.67 rows=333 width=4)
   Index Cond: (k >= 5)
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
@@ -286,8 +286,8 @@ EXPLAIN
 EXPLAIN UPDATE spans SET v = 0 WHERE k BETWEEN 3 AND 5;
 ----
 QUERY PLAN:text
-Update on spans  (cost=27.00..30.75 rows=0 width=0)
-  ->  Index Scan using spans_pkey on spans  (cost=27.00..30.75 rows=5 width=8)
+Update on spans  (cost=27.00..31.00 rows=0 width=0)
+  ->  Index Scan using spans_pkey on spans  (cost=27.00..31.00 rows=5 width=8)
         Index Cond: ((k >= 3) AND (k <= 5))
         Tablets: 1 of 1
 EXPLAIN
@@ -325,10 +325,10 @@ SELECT 0
 EXPLAIN EXECUTE span (18, 21);
 ----
 QUERY PLAN:text
-Sort  (cost=31.65..31.90 rows=5 width=4)
+Sort  (cost=31.90..32.15 rows=5 width=4)
   Sort Key: v
   Runs At: leader of tablet 1000
-  ->  Index Scan using spans_pkey on spans  (cost=27.00..30.75 rows=5 width=4)
+  ->  Index Scan using spans_pkey on spans  (cost=27.00..31.00 rows=5 width=4)
         Index Cond: ((k >= $1) AND (k <= $2))
         Tablets: 1 of 1
 EXPLAIN

@@ -77,26 +77,26 @@ EXPLAIN SELECT count(*) FROM customer, orders, lines, nation, region
 WHERE c_id = o_customer AND l_order = o_id AND c_nation = n_id AND n_region = r_id AND r_name = 'region 2' AND o_day < 10;
 ----
 QUERY PLAN:text
-Aggregate  (cost=2578.44..2578.49 rows=1 width=8)
-  ->  Nested Loop  (cost=2018.13..2554.68 rows=198 width=0)
-        ->  Hash Join  (cost=1986.38..2004.98 rows=66 width=4)
+Aggregate  (cost=2797.34..2797.39 rows=1 width=8)
+  ->  Nested Loop  (cost=2227.28..2773.58 rows=198 width=0)
+        ->  Hash Join  (cost=2195.38..2213.98 rows=66 width=4)
               Hash Cond: (customer.c_id = orders.o_customer)
-              ->  Hash Join  (cost=595.00..605.60 rows=100 width=4)
+              ->  Hash Join  (cost=641.50..652.10 rows=100 width=4)
                     Hash Cond: (nation.n_id = customer.c_nation)
-                    ->  Nested Loop  (cost=57.25..206.00 rows=5 width=4)
-                          ->  Seq Scan on nation  (cost=27.00..145.75 rows=25 width=8)
+                    ->  Nested Loop  (cost=56.30..215.00 rows=5 width=4)
+                          ->  Seq Scan on nation  (cost=27.00..159.50 rows=25 width=8)
                                 Tablets: 1 of 1
-                          ->  Index Scan using region_pkey on region  (cost=3.50..4.25 rows=1 width=0)
+                          ->  Index Scan using region_pkey on region  (cost=2.50..3.30 rows=1 width=0)
                                 Index Cond: (r_id = nation.n_region)
                                 Storage Filter: (r_name = 'region 2'::text)
-                    ->  Hash  (cost=27.00..502.00 rows=500 width=8)
-                          ->  Seq Scan on customer  (cost=27.00..502.00 rows=500 width=8)
+                    ->  Hash  (cost=27.00..539.50 rows=500 width=8)
+                          ->  Seq Scan on customer  (cost=27.00..539.50 rows=500 width=8)
                                 Tablets: 1 of 1
-              ->  Hash  (cost=27.00..1442.50 rows=330 width=8)
-                    ->  Seq Scan on orders  (cost=27.00..1442.50 rows=330 width=8)
+              ->  Hash  (cost=27.00..1605.00 rows=330 width=8)
+                    ->  Seq Scan on orders  (cost=27.00..1605.00 rows=330 width=8)
                           Storage Filter: (o_day < 10)
                           Tablets: 1 of 1
-        ->  Index Scan using lines_pkey on lines  (cost=3.50..5.75 rows=3 width=0)
+        ->  Index Scan using lines_pkey on lines  (cost=3.50..5.90 rows=3 width=0)
               Index Cond: (l_order = orders.o_id)
 EXPLAIN
 
@@ -128,16 +128,16 @@ EXPLAIN SELECT count(*) FROM nation a, nation b
 WHERE a.n_region = b.n_region AND (a.n_name = 'nation 1' AND b.n_name = 'nation 6' OR a.n_name = 'nation 6' AND b.n_name = 'nation 1');
 ----
 QUERY PLAN:text
-Aggregate  (cost=290.54..290.59 rows=1 width=8)
+Aggregate  (cost=318.04..318.09 rows=1 width=8)
   Runs At: leader of tablet 1000
-  ->  Hash Join  (cost=290.08..290.42 rows=1 width=0)
+  ->  Hash Join  (cost=317.58..317.92 rows=1 width=0)
         Hash Cond: (a.n_region = b.n_region)
         Join Filter: (((a.n_name = 'nation 1'::text) AND (b.n_name = 'nation 6'::text)) OR ((a.n_name = 'nation 6'::text) AND (b.n_name = 'nation 1'::text)))
-        ->  Seq Scan on nation a  (cost=27.00..137.70 rows=2 width=36)
+        ->  Seq Scan on nation a  (cost=27.00..151.45 rows=2 width=36)
               Storage Filter: ((n_name = 'nation 1'::text) OR (n_name = 'nation 6'::text))
               Tablets: 1 of 1
-        ->  Hash  (cost=27.00..137.70 rows=2 width=36)
-              ->  Seq Scan on nation b  (cost=27.00..137.70 rows=2 width=36)
+        ->  Hash  (cost=27.00..151.45 rows=2 width=36)
+              ->  Seq Scan on nation b  (cost=27.00..151.45 rows=2 width=36)
                     Storage Filter: ((n_name = 'nation 6'::text) OR (n_name = 'nation 1'::text))
                     Tablets: 1 of 1
 EXPLAIN
@@ -145,7 +145,7 @@ EXPLAIN
 EXPLAIN SELECT * FROM orders WHERE o_day BETWEEN 10 AND 19;
 ----
 QUERY PLAN:text
-Seq Scan on orders  (cost=27.00..1421.50 rows=270 width=12)
+Seq Scan on orders  (cost=27.00..1584.00 rows=270 width=12)
   Storage Filter: ((o_day >= 10) AND (o_day <= 19))
   Tablets: 1 of 1
 EXPLAIN
@@ -153,7 +153,7 @@ EXPLAIN
 EXPLAIN SELECT * FROM orders WHERE o_day = 10 OR o_customer < 200;
 ----
 QUERY PLAN:text
-Seq Scan on orders  (cost=27.00..1891.03 rows=1612 width=12)
+Seq Scan on orders  (cost=27.00..2053.53 rows=1612 width=12)
   Storage Filter: ((o_day = 10) OR (o_customer < 200))
   Tablets: 1 of 1
 EXPLAIN
@@ -161,11 +161,11 @@ EXPLAIN
 EXPLAIN SELECT o_day, count(*) FROM orders GROUP BY o_day;
 ----
 QUERY PLAN:text
-Finalize HashAggregate  (cost=2172.00..2177.00 rows=100 width=12)
+Finalize HashAggregate  (cost=2334.50..2339.50 rows=100 width=12)
   Group Key: o_day
-  ->  Partial HashAggregate  (cost=2172.00..2177.00 rows=100 width=12)
+  ->  Partial HashAggregate  (cost=2334.50..2339.50 rows=100 width=12)
         Group Key: o_day
-        ->  Seq Scan on orders  (cost=0.00..2172.00 rows=3000 width=4)
+        ->  Seq Scan on orders  (cost=0.00..2334.50 rows=3000 width=4)
               Tablets: 1 of 1
 EXPLAIN
 
@@ -234,20 +234,20 @@ SELECT 1
 EXPLAIN (ANALYZE, TIMING OFF, SUMMARY OFF) SELECT n_name, count(*) FROM customer JOIN nation ON c_nation = n_id WHERE n_region = 1 GROUP BY n_name ORDER BY n_name LIMIT 3;
 ----
 QUERY PLAN:text
-Limit  (cost=555.10..555.25 rows=3 width=40) (actual rows=3 loops=1)
+Limit  (cost=606.35..606.50 rows=3 width=40) (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Sort  (cost=555.10..556.35 rows=25 width=40) (actual rows=3 loops=1)
+  ->  Sort  (cost=606.35..607.60 rows=25 width=40) (actual rows=3 loops=1)
         Sort Key: nation.n_name
-        ->  HashAggregate  (cost=550.35..551.60 rows=25 width=40) (actual rows=5 loops=1)
+        ->  HashAggregate  (cost=601.60..602.85 rows=25 width=40) (actual rows=5 loops=1)
               Group Key: nation.n_name
-              ->  Hash Join  (cost=527.75..538.35 rows=100 width=32) (actual rows=100 loops=1)
+              ->  Hash Join  (cost=579.00..589.60 rows=100 width=32) (actual rows=100 loops=1)
                     Hash Cond: (nation.n_id = customer.c_nation)
-                    ->  Seq Scan on nation  (cost=27.00..138.75 rows=5 width=36) (actual rows=5 loops=1)
+                    ->  Seq Scan on nation  (cost=27.00..152.50 rows=5 width=36) (actual rows=5 loops=1)
                           Storage Filter: (n_region = 1)
                           Tablets: 1 of 1
                           Storage Rows Read: 25
-                    ->  Hash  (cost=27.00..502.00 rows=500 width=4) (actual rows=500 loops=1)
-                          ->  Seq Scan on customer  (cost=27.00..502.00 rows=500 width=4) (actual rows=500 loops=1)
+                    ->  Hash  (cost=27.00..539.50 rows=500 width=4) (actual rows=500 loops=1)
+                          ->  Seq Scan on customer  (cost=27.00..539.50 rows=500 width=4) (actual rows=500 loops=1)
                                 Tablets: 1 of 1
                                 Storage Rows Read: 500
 EXPLAIN
@@ -263,8 +263,8 @@ QUERY PLAN:json
       "Partial Mode": "Simple",
       "Parallel Aware": false,
       "Async Capable": false,
-      "Startup Cost": 215.00,
-      "Total Cost": 215.05,
+      "Startup Cost": 224.00,
+      "Total Cost": 224.05,
       "Plan Rows": 1,
       "Plan Width": 8,
       "Actual Rows": 1,
@@ -276,8 +276,8 @@ QUERY PLAN:json
           "Join Type": "Inner",
           "Parallel Aware": false,
           "Async Capable": false,
-          "Startup Cost": 57.25,
-          "Total Cost": 212.00,
+          "Startup Cost": 56.30,
+          "Total Cost": 221.00,
           "Plan Rows": 25,
           "Plan Width": 0,
           "Actual Rows": 25,
@@ -290,7 +290,7 @@ QUERY PLAN:json
               "Parallel Aware": false,
               "Async Capable": false,
               "Startup Cost": 27.00,
-              "Total Cost": 145.75,
+              "Total Cost": 159.50,
               "Plan Rows": 25,
               "Plan Width": 4,
               "Actual Rows": 25,
@@ -306,8 +306,8 @@ QUERY PLAN:json
               "Alias": "region",
               "Parallel Aware": false,
               "Async Capable": false,
-              "Startup Cost": 3.50,
-              "Total Cost": 4.25,
+              "Startup Cost": 2.50,
+              "Total Cost": 3.30,
               "Plan Rows": 1,
               "Plan Width": 0,
               "Actual Rows": 1,

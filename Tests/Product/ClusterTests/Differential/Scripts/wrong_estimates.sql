@@ -4,6 +4,12 @@ CREATE TABLE papers (id int PRIMARY KEY, owner int, reader int, code text NOT NU
 INSERT INTO members SELECT g, nullif(g % 300, 17), g % 50 FROM generate_series(1, 3000) g
 INSERT INTO papers SELECT g, nullif(g % 2900, 5), g * 7 % 3000, CASE WHEN g % 10 = 0 THEN 'none' ELSE g::text END, CASE WHEN g % 10 = 0 THEN 'draft' ELSE 'final' END FROM generate_series(1, 4000) g
 ANALYZE members, papers
+-- NULL is not distinct from NULL, also where an index finds the rows.
+CREATE INDEX ON members (team)
+SELECT count(*), sum(id) FROM members WHERE team IS NOT DISTINCT FROM 4
+SELECT count(*), sum(id) FROM members WHERE team IS NOT DISTINCT FROM (SELECT team FROM members WHERE id = 17)
+SELECT count(*), sum(b.id) FROM members a JOIN members b ON b.team IS NOT DISTINCT FROM a.team WHERE a.id BETWEEN 16 AND 18
+DROP INDEX members_team_idx
 -- A list of a subquery: short, empty, with a NULL, and far longer than its estimate.
 SELECT count(*), sum(id) FROM papers WHERE owner IN (SELECT id FROM members WHERE team = 4) OR reader = 7
 SELECT count(*), sum(id) FROM papers WHERE owner IN (SELECT id FROM members WHERE team = 400) OR reader = 7
@@ -67,3 +73,26 @@ SELECT id FROM stays ORDER BY guest <-> '', id LIMIT 3 -- ordered
 SELECT id FROM stays ORDER BY guest <-> NULL, id LIMIT 3 -- ordered
 SELECT id FROM stays WHERE id BETWEEN 88 AND 91 ORDER BY guest <-> 'guest', id LIMIT 9 -- ordered
 SELECT s.id FROM stays s JOIN members m ON m.id = s.id WHERE m.level < 25 ORDER BY guest <-> 'guest c4ca4238a', s.id LIMIT 3 -- ordered
+-- Above an outer join or a group, the value of a listed subquery is a plain column.
+CREATE VIEW marked AS SELECT * FROM (SELECT id, reader, EXISTS (SELECT FROM members m WHERE m.id = p.owner AND m.level = 4) AS is_marked FROM papers p) z WHERE is_marked OR reader < 90
+SELECT count(*) FROM members m LEFT JOIN marked v ON v.id = m.id WHERE v.is_marked IS NULL
+SELECT count(*) FROM members m LEFT JOIN marked v ON v.id = m.id WHERE NOT coalesce(v.is_marked, true)
+SELECT is_marked, count(*) FROM marked GROUP BY is_marked HAVING is_marked OR count(*) > 5
+-- A condition that may fail stays behind its guard, also where it reads only the key of a window or of DISTINCT ON.
+SELECT count(*) FROM (SELECT code, kind, row_number() OVER (PARTITION BY lower(code) ORDER BY id) FROM papers) z WHERE kind = 'final' AND lower(code)::int > 3
+SELECT count(*) FROM (SELECT DISTINCT ON (lower(code)) code, kind FROM papers ORDER BY lower(code), id) z WHERE kind = 'final' AND lower(code)::int > 3
+SELECT count(*) FROM (SELECT id, count(*) OVER (PARTITION BY id % 10) AS peers FROM papers) z WHERE peers > 10000 AND 10 / (id % 10) > 3
+-- The first row of an order comes before the row whose key fails.
+SELECT sum((SELECT id FROM papers WHERE code::int = m.id % 9 + 1 ORDER BY id LIMIT 1)) FROM members m WHERE id < 400
+-- The output of a LATERAL query is NULL for a row without a partner, also where it is computed above the join.
+SELECT count(*), count(half), sum(half) FROM members m LEFT JOIN LATERAL (SELECT coalesce(owner / 2, m.level) AS half FROM papers WHERE id - 1 = m.id * 2) p ON true
+-- A date beyond all timestamps equals none of them, and is not NULL.
+CREATE TABLE far_days (day date)
+INSERT INTO far_days VALUES ('300000-01-01'), ('2020-01-02')
+SELECT count(*) FROM members WHERE (date '2020-01-01' + id)::timestamp NOT IN (SELECT day FROM far_days) OR id = 0
+SELECT day, day NOT IN (SELECT (date '2020-01-01' + id)::timestamptz FROM members) FROM far_days
+-- Each column of a list is compared as its own type.
+CREATE EXTENSION citext
+CREATE TABLE spellings (plain text, padded char(5), folded citext)
+INSERT INTO spellings VALUES ('a', 'k2', 'k2'), ('k2', 'z', 'z')
+SELECT plain, 'k2 ' IN (plain, padded), 'K2' IN (folded, 'q' || plain), 'K2' NOT IN (plain, folded, 'b', 'c') FROM spellings
