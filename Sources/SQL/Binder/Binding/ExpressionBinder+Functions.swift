@@ -167,7 +167,11 @@ extension ExpressionBinder {
         "a subquery in an aggregate of an outer query", hint: "Call the aggregate in the query whose columns it reads.",
         at: call.location)
     }
-    guard let column = grouping?.add(made) else { throw SQLError(.internalError, "an aggregate without groups") }
+    let all = subqueries ?? []
+    let sought = all.asked(by: made.parts).contains { all[$0].hasEffects } ? made : made.mapped(withFirstSubqueries)
+    guard let column = grouping?.add(made, sought: sought) else {
+      throw SQLError(.internalError, "an aggregate without groups")
+    }
     return column
   }
 

@@ -73,8 +73,9 @@ package struct GroupingBinder {
     bound.replacing { if case .placeholder(.groupKey(let place), _) = $0 { keys[place] } else { nil } }
   }
 
-  package mutating func add(_ call: AggregateCall) -> Expression {
-    if let fingerprint = call.fingerprint {
+  /// - Parameter sought: the form by which it finds an equal call.
+  package mutating func add(_ call: AggregateCall, sought: AggregateCall? = nil) -> Expression {
+    if let fingerprint = (sought ?? call).fingerprint {
       if let known = places[fingerprint] { return .placeholder(.aggregate(known), call.type) }
       places[fingerprint] = aggregates.count
     }

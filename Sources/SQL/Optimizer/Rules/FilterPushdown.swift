@@ -11,13 +11,21 @@ import Values
 struct FilterPushdown: RewriteRule {
   static let name = PlanSettings.Rule.filterPushdown
   private let planning: Planning
+  /// Whether a condition that must not see hidden rows enters a barrier, behind that barrier's test.
+  private var entersBarriers = true
 
   init(_ planning: Planning) { self.planning = planning }
 
   func apply(to root: Relation, needing: Set<Int>) -> Relation {
-    // The first pass finds the conditions that would pass a barrier, and the second one those that pushdown has brought together.
+    // A subquery can guard a condition only outside of a barrier, and pushdown may be what brings the two together.
     let guarding = GuardingSubqueries(planning)
-    let pushed = guarding.apply(to: push([], into: guarding.apply(to: root), everywhere: true))
+    var pushed = guarding.apply(to: root)
+    if pushed.hasBarrier {
+      var outside = self
+      outside.entersBarriers = false
+      pushed = guarding.apply(to: outside.push([], into: pushed, everywhere: true))
+    }
+    pushed = guarding.apply(to: push([], into: pushed, everywhere: true))
     return planning.context.optimizes ? CarriedPartitionKeys(catalog: planning.catalog).apply(to: pushed) : pushed
   }
 
@@ -129,7 +137,8 @@ struct FilterPushdown: RewriteRule {
   private func push(_ conditions: [Expression], throughBarrier barrier: Relation, everywhere: Bool) -> Relation {
     let (safe, others) = conditions.divided(by: \.isLeakproof)
     let input = push(safe, into: barrier.input, everywhere: everywhere)
-    guard case .scan(let scan) = input.operation, !input.isVolatile, let test = ConditionOrder(planning).nested(others),
+    guard entersBarriers, case .scan(let scan) = input.operation, !input.isVolatile,
+      let test = ConditionOrder(planning).nested(others),
       let hiding = Expression.conjunction(scan.conditions)
     else { return barrier.over(input).filtered(by: others) }
     return barrier.over(push([test.guarded(by: hiding)], into: input, everywhere: false))
@@ -243,5 +252,11 @@ extension Relation.Join {
     if conditions.contains(where: { $0.rejectsNulls(of: [id]) }) { return true }
     guard case .scan(let scan) = right.operation else { return false }
     return scan.table.keyPositions.contains(id - scan.firstID)
+  }
+}
+
+extension Relation {
+  fileprivate var hasBarrier: Bool {
+    if case .barrier = operation { true } else { inputs.contains(where: \.hasBarrier) }
   }
 }

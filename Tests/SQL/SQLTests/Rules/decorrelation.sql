@@ -62,7 +62,10 @@ compute CASE WHEN v3 THEN COALESCE((100 / p.weight), 0) ELSE NULL END, CASE WHEN
 -- keeps: the condition of the join reads that output
 SELECT * FROM users u LEFT JOIN LATERAL (SELECT 100 / weight AS share FROM parcels p WHERE p.id = u.id) l ON share > u.town
 ----
-?
+left apply ((100 / p.weight) > u.town), u.id
+  scan users
+  compute true -> v1
+    scan parcels (p.id = $2)
 
 -- keeps: a limit counts the rows of each run
 SELECT * FROM users u, LATERAL (SELECT id FROM parcels p WHERE p.receiver = u.id ORDER BY id LIMIT 2) l

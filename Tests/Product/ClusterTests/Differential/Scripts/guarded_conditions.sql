@@ -35,6 +35,8 @@ UPDATE heat SET force = 1 WHERE 100 / divisor > 50
 SELECT count(*) FROM signals WHERE raw::int > 10 AND probe NOT IN (SELECT id FROM probes WHERE NOT is_sound)
 SELECT count(*) FROM (SELECT * FROM signals ORDER BY id OFFSET 1) s WHERE probe NOT IN (SELECT id FROM probes WHERE NOT is_sound) AND raw::int > 10
 SELECT count(*) FROM (SELECT *, rank() OVER (ORDER BY id) FROM signals) s WHERE probe NOT IN (SELECT id FROM probes WHERE NOT is_sound) AND rank % divisor = 1
+SELECT count(s.id) FROM probes p LEFT JOIN recent s ON s.probe = p.id AND s.probe NOT IN (SELECT id FROM probes WHERE NOT is_sound) AND 100 / s.divisor < 30
+SELECT count(s.id) FROM probes p JOIN recent s ON s.probe = p.id AND s.probe NOT IN (SELECT id FROM probes WHERE NOT is_sound) AND 100 / s.divisor < 30
 SELECT count(*) FROM strong WHERE probe NOT IN (SELECT id FROM probes WHERE NOT is_sound)
 SELECT count(*) FROM recent WHERE raw::int > 10 AND probe NOT IN (SELECT id FROM probes WHERE NOT is_sound)
 CREATE FUNCTION is_number(t text) RETURNS boolean IMMUTABLE COST 1 LANGUAGE plpgsql AS $$BEGIN RETURN t ~ '^[0-9]+$'; END$$

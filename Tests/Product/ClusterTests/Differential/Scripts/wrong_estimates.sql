@@ -86,6 +86,8 @@ SELECT count(*) FROM (SELECT id, count(*) OVER (PARTITION BY id % 10) AS peers F
 SELECT sum((SELECT id FROM papers WHERE code::int = m.id % 9 + 1 ORDER BY id LIMIT 1)) FROM members m WHERE id < 400
 -- The output of a LATERAL query is NULL for a row without a partner, also where it is computed above the join.
 SELECT count(*), count(half), sum(half) FROM members m LEFT JOIN LATERAL (SELECT coalesce(owner / 2, m.level) AS half FROM papers WHERE id - 1 = m.id * 2) p ON true
+-- Aggregates whose subqueries are written alike are one aggregate.
+SELECT DISTINCT count(*) FILTER (WHERE EXISTS (SELECT FROM papers WHERE reader = m.id AND kind = 'draft')) FROM members m WHERE id < 99 GROUP BY level ORDER BY count(*) FILTER (WHERE EXISTS (SELECT FROM papers WHERE reader = m.id AND kind = 'draft'))
 -- A date beyond all timestamps equals none of them, and is not NULL.
 CREATE TABLE far_days (day date)
 INSERT INTO far_days VALUES ('300000-01-01'), ('2020-01-02')
