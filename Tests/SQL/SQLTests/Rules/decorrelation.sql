@@ -60,11 +60,11 @@ compute CASE WHEN v3 THEN COALESCE((100 / p.weight), 0) ELSE NULL END, CASE WHEN
       scan parcels
 
 -- keeps: the condition of the join reads that output
-SELECT * FROM users u LEFT JOIN LATERAL (SELECT 100 / weight AS share FROM parcels p WHERE p.id = u.id) l ON share > u.town
+SELECT * FROM users u LEFT JOIN LATERAL (SELECT coalesce(100 / weight, 0) AS share FROM parcels p WHERE p.id = u.id) l ON share > u.town
 ----
-left apply ((100 / p.weight) > u.town), u.id
+left apply (v1 > u.town), u.id
   scan users
-  compute true -> v1
+  compute COALESCE((100 / p.weight), 0), true -> v1, v2
     scan parcels (p.id = $2)
 
 -- keeps: a limit counts the rows of each run
