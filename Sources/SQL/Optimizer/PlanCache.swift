@@ -83,7 +83,7 @@ extension BoundStatement {
         && query.source.queries.allSatisfy(fits) && query.subqueries.allSatisfy { $0.isCall || fits($0.query) }
     }
     if case .explain = body { return false }
-    return parts.flatMap(\.queries).allSatisfy(fits)
+    return parts.flatMap { $0.queries }.allSatisfy(fits)
   }
 }
 

@@ -12,8 +12,8 @@ extension PhysicalStatement {
       guard plan.subqueries.isEmpty, case .values(let rows) = plan.source, rows.count <= Self.cheapRowsMax else {
         return false
       }
-      guard plan.checks.allSatisfy(\.subqueries.isEmpty) else { return false }
-      budget.charge(plan.checks.map(\.condition))
+      guard plan.checks.allSatisfy({ $0.subqueries.isEmpty }) else { return false }
+      budget.charge(plan.checks.map { $0.condition })
       budget.charge(plan.onConflict)
       budget.charge(plan.returning?.expressions ?? [])
       budget.charge(checksOf: plan.table)
@@ -25,10 +25,10 @@ extension PhysicalStatement {
       }
     case .change(let plan):
       guard plan.command != .merge, !plan.isJoined, let clause = plan.clauses.first,
-        clause.checks.allSatisfy(\.subqueries.isEmpty)
+        clause.checks.allSatisfy({ $0.subqueries.isEmpty })
       else { return false }
       budget.charge(plan.subqueries)
-      budget.charge(clause.checks.map(\.condition))
+      budget.charge(clause.checks.map { $0.condition })
       budget.charge(plan.returning?.expressions ?? [])
       budget.charge(plan.direct?.assignments ?? plan.assignments)
       budget.charge(changeOf: plan.table, isDelete: plan.command == .delete, in: catalog)

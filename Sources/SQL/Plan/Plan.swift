@@ -317,7 +317,7 @@ extension StatementPlan.Body {
       switch plan.source {
       case _ where !plan.fitsLeader || plan.checks.contains { !$0.subqueries.isEmpty }:
         return .several
-      case _ where plan.subqueries.readTables() || plan.subqueries.contains(where: \.isCorrelated): return .several
+      case _ where plan.subqueries.readTables() || plan.subqueries.contains(where: { $0.isCorrelated }): return .several
       case .query(let query, _) where query.bound.readsTable: return .several
       default: return .single
       }

@@ -2,6 +2,8 @@
 ///
 /// The clauses of a write are the same in both forms, so their types take the form as a parameter. The executor accepts only the
 /// physical one, and only the optimizer makes that.
+///
+/// Code for each statement reads these types by closures: a key path into a generic type costs thousands of instructions at each use.
 package protocol QueryForm: Sendable {
   /// A table of `WITH`.
   associatedtype Table: AnyObject & Sendable

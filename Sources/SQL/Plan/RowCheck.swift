@@ -29,7 +29,7 @@ package struct RowCheck<Query: QueryForm>: Sendable {
   }
 
   /// The columns of the row that it reads.
-  package var columnsUsed: Set<Int> { Set(([condition] + subqueries.flatMap(\.inputs)).flatMap(\.columnsUsed)) }
+  package var columnsUsed: Set<Int> { Set(([condition] + subqueries.flatMap { $0.inputs }).flatMap(\.columnsUsed)) }
 }
 
 extension Expression {

@@ -7,7 +7,7 @@ extension Array {
   /// - Returns: nil for a condition that has to be tested again in any case.
   package func columns<Query>(deciding condition: Expression) -> Set<Int>? where Element == SubqueryPlan<Query> {
     let asked = asked(by: [condition]).map { self[$0] }
-    let expressions = [condition] + asked.flatMap(\.inputs)
+    let expressions = [condition] + asked.flatMap { $0.inputs }
     guard asked.contains(where: { !$0.isCall }), !expressions.contains(where: \.isVolatile),
       !asked.contains(where: { $0.hasEffects || $0.query.bound.isVolatile || $0.query.bound.innermostLocking != nil }),
       !asked.containsCall(where: \.isOrdered)

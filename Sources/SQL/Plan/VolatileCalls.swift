@@ -20,7 +20,7 @@ extension StatementPlan {
 
   /// Whether two parts may take numbers of one sequence.
   private static func shareSequence(_ parts: [Body]) -> Bool {
-    let drawn = parts.map(\.sequencesDrawn).filter { !$0.isEmpty }
+    let drawn = parts.map { $0.sequencesDrawn }.filter { !$0.isEmpty }
     let all = Set(drawn.joined())
     return drawn.count > 1 && (all.contains(nil) || all.count < drawn.joined().count)
   }

@@ -177,16 +177,16 @@ extension StatementPlan.Body {
   package var subqueries: [SubqueryPlan<Query>] {
     let returned = returning?.subqueries ?? []
     switch self {
-    case .insert(let plan): return plan.subqueries + plan.checks.flatMap(\.subqueries) + returned
+    case .insert(let plan): return plan.subqueries + plan.checks.flatMap { $0.subqueries } + returned
     case .change(let plan):
-      return plan.subqueries + plan.clauses.flatMap(\.checks).flatMap(\.subqueries) + returned
+      return plan.subqueries + plan.clauses.flatMap { $0.checks }.flatMap { $0.subqueries } + returned
     case .select, .explain, .utility, .routine: return []
     }
   }
 
   /// All queries that the executor may open for it.
   package var queries: [Query] {
-    var all = (source.map { [$0] } ?? []) + subqueries.map(\.query)
+    var all = (source.map { [$0] } ?? []) + subqueries.map { $0.query }
     if case .routine(let plan) = self { all.append(plan.arguments) }
     return all
   }
@@ -213,7 +213,7 @@ extension StatementPlan {
   /// The tables that its queries name.
   package var tables: [TableDescriptor] {
     if case .explain(let plan) = body { return plan.statement.tables }
-    return parts.compactMap(\.changedTable) + parts.flatMap(\.queries).flatMap(\.bound.tables)
+    return parts.compactMap { $0.changedTable } + parts.flatMap { $0.queries }.flatMap { $0.bound.tables }
   }
 }
 

@@ -63,7 +63,7 @@ extension ExpressionBinder {
     return !readsChanges(source) && !(mayBeSkipped && source.mayFail)
   }
 
-  private var followsCall: Bool { subqueries?.contains(where: \.isOrderedCall) == true }
+  private var followsCall: Bool { subqueries?.contains { $0.isOrderedCall } == true }
 
   private func readsChanges(_ source: SlotSource) -> Bool {
     if let access = context.sessionAccess { return access.changes.overlaps(source.reads) }

@@ -64,7 +64,7 @@ extension StatementBinder {
     if context.optimizes { plan.foundColumns = plan.columnsWithBatchedSubqueries }
     plan.chooseOutput(of: source.types)
 
-    if others.isEmpty, table.isStored, !all.contains(where: \.isCorrelated) {
+    if others.isEmpty, table.isStored, !all.contains(where: { $0.isCorrelated }) {
       let filter = Self.restricted(condition, by: layers, all)
       plan.direct = direct(DirectChange(rows: .keys(.whole), filter: filter, assignments: assignments), plan)
     }
@@ -108,7 +108,7 @@ extension BoundChange {
   fileprivate var columnsWithBatchedSubqueries: [Int] {
     let assignments = assignments.filter { !table.columns[$0.column].isGenerated }
     let asked = subqueries.asked(by: assignments.map(\.value)).map { subqueries[$0] }
-    if asked.containsCall(where: \.isOrdered) || asked.contains(where: \.isVolatile) { return [] }
+    if asked.containsCall(where: \.isOrdered) || asked.contains(where: { $0.isVolatile }) { return [] }
     return assignments.filter { assignment in
       !assignment.value.isVolatile
         && subqueries.asked(by: [assignment.value]).contains { subqueries[$0].isCorrelated }
@@ -117,12 +117,12 @@ extension BoundChange {
 
   /// Has the search yield the table's columns, and those of the other relations that an expression reads.
   mutating func chooseOutput(of types: [SQLType]) {
-    var expressions = conditions + assignments.map(\.value) + clauses.compactMap(\.condition)
-    for case .insert(let sources) in clauses.map(\.action) {
+    var expressions = conditions + assignments.map(\.value) + clauses.compactMap { $0.condition }
+    for case .insert(let sources) in clauses.map({ $0.action }) {
       for case .value(let value) in sources { expressions.append(value) }
     }
     expressions += returning?.expressions ?? []
-    expressions += (subqueries + (returning?.subqueries ?? [])).flatMap(\.inputs)
+    expressions += (subqueries + (returning?.subqueries ?? [])).flatMap { $0.inputs }
     let read = Set(expressions.flatMap(\.columnsUsed)).union(table.columns.indices)
     var output: [Expression] = types.enumerated().map { read.contains($0) ? .column($0, $1) : .constant(.null, $1) }
     for column in foundColumns { output += assignments.filter { $0.column == column }.map(\.value) }

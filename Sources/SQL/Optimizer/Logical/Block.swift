@@ -49,7 +49,7 @@ struct Block {
   /// The conditions under which `OR` and `AND` ask for the value of a subquery: no operand before it has decided.
   func premises(of number: Int) -> [Expression] {
     let value = Expression.placeholder(.subquery(number), .boolean)
-    var readers = query.ownExpressions + query.subqueries.flatMap(\.inputs)
+    var readers = query.ownExpressions + query.subqueries.flatMap { $0.inputs }
     // Each conjunct of a filter has a place of its own.
     if let filter = query.filter { readers = readers.filter { !$0.isSame(as: filter) } + filter.conjuncts }
     if case .joined(let tree) = query.source { readers += tree.conditions }

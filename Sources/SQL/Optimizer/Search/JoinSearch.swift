@@ -359,7 +359,9 @@ final class JoinSearch {
       loop.repetition = .inTurn
     } else if relation.callsSession || relation.isVolatile {
       loop.repetition = .sharedInTurn
-    } else if !loop.parameters.isEmpty, !relation.readsTable || planning.penalty(.memoize) > 0 {
+    } else if !loop.parameters.isEmpty,
+      !relation.readsTable && !relation.readsSystemView || planning.penalty(.memoize) > 0
+    {
       loop.repetition = .each
     }
     return (inner, loop)
@@ -401,6 +403,13 @@ final class JoinSearch {
     guard let filter = Expression.conjunction(way.step.filter) else { return path }
     path.node = path.node.yielding(path.node.kept(needed), where: filter, rows: way.rows)
     return path
+  }
+}
+
+extension Relation {
+  fileprivate var readsSystemView: Bool {
+    if case .source(let source) = operation, case .systemView = source.operation { return true }
+    return inputs.contains(where: \.readsSystemView)
   }
 }
 
