@@ -186,3 +186,8 @@ extension AggregateCall {
     }
   }
 }
+
+extension SQLType {
+  /// Whether no expression can tell two equal values apart, as one can 1.0 and 1.00.
+  var hasIdenticalEquals: Bool { KeyPlanner.hasExactKeys(kind) && !kind.equatesOtherBytes }
+}

@@ -170,6 +170,11 @@ final class Relation {
   /// The same over another `input`.
   func over(_ other: Relation) -> Relation { over(inputs.dropLast() + [other]) }
 
+  /// Whether its operation, or one below it, passes a test.
+  func contains(where test: (Operation) -> Bool) -> Bool {
+    test(operation) || inputs.contains { $0.contains(where: test) }
+  }
+
   func filtered(by conditions: [Expression]) -> Relation {
     conditions.isEmpty ? self : Relation(.filter(conditions), [self])
   }

@@ -20,7 +20,7 @@ struct FilterPushdown: RewriteRule {
     // A subquery can guard a condition only outside of a barrier, and pushdown may be what brings the two together.
     let guarding = GuardingSubqueries(planning)
     var pushed = guarding.apply(to: root)
-    if pushed.hasBarrier {
+    if pushed.contains(where: { if case .barrier = $0 { true } else { false } }) {
       var outside = self
       outside.entersBarriers = false
       pushed = guarding.apply(to: outside.push([], into: pushed, everywhere: true))
@@ -98,7 +98,7 @@ struct FilterPushdown: RewriteRule {
       let treatsEqualsAlike =
         !conditions.contains(where: \.mayFail)
         && operation.columns.allSatisfy {
-          !read.contains($0.id) || KeyPlanner.hasExactKeys($0.type.kind) && !$0.type.kind.equatesOtherBytes
+          !read.contains($0.id) || $0.type.hasIdenticalEquals
         }
       let passes =
         (operation.kind == .union || treatsEqualsAlike) && !operation.branches.joined().contains(where: \.isVolatile)
@@ -119,11 +119,9 @@ struct FilterPushdown: RewriteRule {
 
   /// Whether a condition has one result for all rows that agree in some keys, and may run before they are compared.
   private func isDetermined(_ condition: Expression, by keys: [Expression]) -> Bool {
-    let computed = keys.filter {
-      !$0.operands.isEmpty && KeyPlanner.hasExactKeys($0.type.kind) && !$0.type.kind.equatesOtherBytes
-    }
     let plain = Set(keys.compactMap { planning.column($0)?.id })
     if condition.reads(only: plain) { return true }
+    let computed = keys.filter { !$0.operands.isEmpty && $0.type.hasIdenticalEquals }
     // No column has this id.
     let key = planning.facts.count
     let rest = condition.replacing { node in
@@ -252,11 +250,5 @@ extension Relation.Join {
     if conditions.contains(where: { $0.rejectsNulls(of: [id]) }) { return true }
     guard case .scan(let scan) = right.operation else { return false }
     return scan.table.keyPositions.contains(id - scan.firstID)
-  }
-}
-
-extension Relation {
-  fileprivate var hasBarrier: Bool {
-    if case .barrier = operation { true } else { inputs.contains(where: \.hasBarrier) }
   }
 }

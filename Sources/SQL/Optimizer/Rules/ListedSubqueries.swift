@@ -102,7 +102,7 @@ final class ListedSubqueries: RewriteRule {
       let key = JoinKey(comparisons[0], isOfRight: rows.ids.contains),
       [key.right].parametersUsed.allSatisfy(isSetFirst),
       let array = key.right.type.kind.array,
-      [key.left, key.right].allSatisfy({ KeyPlanner.hasExactKeys($0.type.kind) && !$0.type.kind.equatesOtherBytes }),
+      [key.left, key.right].allSatisfy(\.type.hasIdenticalEquals),
       case .call(let equals, let sides, _)? = try? FunctionCatalog.bindOperator("=", left: key.left, right: key.right),
       sides[1].isSame(as: key.right)
     else { return nil }

@@ -54,7 +54,7 @@ struct Simplifier {
   private static func equalities(of operand: Expression, with elements: [Expression]) -> Expression? {
     let (columns, fixed) = elements.divided(by: \.readsColumns)
     guard (1...listedColumnsMax).contains(columns.count), !operand.isLarger(than: 20),
-      KeyPlanner.hasExactKeys(operand.type.kind), !operand.type.kind.equatesOtherBytes
+      operand.type.hasIdenticalEquals
     else { return nil }
     var branches = fixed.isEmpty ? [] : [Expression.inList(operand, fixed)]
     for column in columns {

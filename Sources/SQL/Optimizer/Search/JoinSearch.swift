@@ -408,8 +408,7 @@ final class JoinSearch {
 
 extension Relation {
   fileprivate var readsSystemView: Bool {
-    if case .source(let source) = operation, case .systemView = source.operation { return true }
-    return inputs.contains(where: \.readsSystemView)
+    contains { if case .source(let source) = $0, case .systemView = source.operation { true } else { false } }
   }
 }
 

@@ -99,7 +99,12 @@ struct KeptPaths {
 
 extension Relation {
   fileprivate var mayBeEndless: Bool {
-    if case .source(let source) = operation, case .common(let table, _) = source.operation { return table.mayBeEndless }
-    return inputs.contains(where: \.mayBeEndless)
+    contains {
+      if case .source(let source) = $0, case .common(let table, _) = source.operation {
+        table.mayBeEndless
+      } else {
+        false
+      }
+    }
   }
 }

@@ -8,7 +8,7 @@ extension Expression {
     switch self {
     case .not(.and(let parts)) where isLeakproof: return [.or(parts.map(Simplifier.negated))]
     case .not(.isDistinct(let column, let value)) where isLeakproof && !value.readsColumns:
-      guard case .column(_, let type) = column, KeyPlanner.hasExactKeys(type.kind), !type.kind.equatesOtherBytes,
+      guard case .column(_, let type) = column, type.hasIdenticalEquals,
         let equality = try? FunctionCatalog.bindOperator("=", left: column, right: value)
       else { break }
       if case .constant(let known, _) = value { return [known.isNull ? .isNull(column) : equality] }

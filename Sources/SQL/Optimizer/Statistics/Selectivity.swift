@@ -213,7 +213,7 @@ struct Selectivity {
     }
     if let common = column.common.first(where: { column.order($0.value, value) == 0 }) { return common.fraction }
     if let share = column.shares.share(of: value) { return share }
-    let others = max(1, column.distinctCount - Double(column.commonFractions.count))
+    let others = max(1, column.distinctCount - Double(column.commonCount))
     // Values may have come since the sample.
     return max(column.uncommonFraction / others, 1e-7)
   }
@@ -302,9 +302,12 @@ struct Selectivity {
 }
 
 extension ColumnStatistics {
-  /// The largest first.
-  fileprivate var commonFractions: [Double] { shares.isEmpty ? common.map(\.fraction) : shares.all }
-  fileprivate var uncommonFraction: Double { max(0, 1 - nullFraction - commonFractions.reduce(0, +)) }
+  /// A column has common values or their shares, and never both.
+  fileprivate var commonCount: Int { common.count + shares.byFingerprint.count }
+
+  fileprivate var uncommonFraction: Double {
+    max(0, 1 - nullFraction - common.reduce(0) { $0 + $1.fraction } - shares.all.reduce(0, +))
+  }
 
   /// How one of its values compares with another, which may be of a neighbouring type; nil where that cannot be told.
   fileprivate func order(_ own: Datum, _ other: Datum) -> Int? {
@@ -323,9 +326,9 @@ extension ColumnStatistics {
 
   /// Whether its most common value has few more rows than its rarest one. A sample makes some values common by chance.
   func isEven(among rowCount: Double) -> Bool {
-    let others = distinctCount - Double(commonFractions.count)
+    let others = distinctCount - Double(commonCount)
     let rarest = others < 1 ? 0 : uncommonFraction / others
-    return (commonFractions.first ?? 0) <= 8 * max(8 / rowCount, rarest)
+    return (common.first?.fraction ?? shares.all.first ?? 0) <= 8 * max(8 / rowCount, rarest)
   }
 
   /// The part of the rows within a range of texts.
