@@ -111,6 +111,8 @@ package enum ClusterVersion {
   package static let disabledKeys: UInt32 = 14
   /// From here on an error travels with its cause.
   package static let errorCauses: UInt32 = 14
+  /// From here on a bulk load may give new storage to a table that foreign keys refer to.
+  package static let referencedLoads: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

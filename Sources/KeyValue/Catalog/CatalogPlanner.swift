@@ -71,7 +71,7 @@ package struct CatalogPlanner: Sendable {
       plan = try create(table, ifNotExists: ifNotExists, counters: &counters)
     case .dropTables(let names, let ifExists, let cascade):
       plan = try dropTables(names, ifExists: ifExists, cascade: cascade)
-    case .truncate(let ids): plan = try truncate(ids, counters: &counters)
+    case .truncate(let ids, let isLoad): plan = try truncate(ids, isLoad: isLoad, counters: &counters)
     case .freeze(let id, let version, let isFrozen):
       plan = try freeze(id, expectedVersion: version, isFrozen: isFrozen)
     case .replaceStorage(let id, let version, let replacement):
@@ -347,14 +347,14 @@ package struct CatalogPlanner: Sendable {
     plan.puts.append(.retired(RetiredRelation(relation, until: time, partitions: partitions)))
   }
 
-  private func truncate(_ ids: [TableID], counters: inout CatalogCounters) throws(SQLError) -> Plan {
+  private func truncate(_ ids: [TableID], isLoad: Bool, counters: inout CatalogCounters) throws(SQLError) -> Plan {
     var plan = Plan()
     for id in ids {
       guard let table = catalog.tables[id] else {
         throw SQLError(.undefinedTable, "a table was dropped while it was to be truncated")
       }
       guard !table.isFrozen else { throw .beingRewritten(table.name) }
-      if let user = catalog.holdersOfKeys(toRowsOf: table, besides: Set(ids)).first {
+      if !isLoad, let user = catalog.holdersOfKeys(toRowsOf: table, besides: Set(ids)).first {
         throw .cannotTruncate(table.name, referencedBy: user.name)
       }
     }

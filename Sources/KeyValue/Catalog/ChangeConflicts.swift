@@ -115,7 +115,7 @@ extension CatalogChange {
   /// The objects that it is to change, and the one that has the name of an object that it is to make.
   fileprivate func objects(in catalog: CatalogSnapshot) -> [TableID] {
     switch self {
-    case .truncate(let ids), .dropObjects(let ids, _): ids
+    case .truncate(let ids, _), .dropObjects(let ids, _): ids
     case .setAccess(let objects): objects.keys.sorted()
     case .createTable(let table, _): table.foreignKeys.compactMap(\.referencedTable)
     case .alterTable(let id, .addForeignKey(let key)): [id, key.referencedTable].compactMap { $0 }

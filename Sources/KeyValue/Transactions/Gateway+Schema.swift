@@ -106,7 +106,7 @@ extension Gateway {
     case .createTable(let table, _): Set(table.foreignKeys.compactMap(\.referencedTable))
     case .redefine(let table): [table.id]
     // Rows that are written under an older version from here on would be lost.
-    case .truncate(let tables): Set(tables)
+    case .truncate(let tables, _): Set(tables)
     case .freeze(let table, _, _): [table]
     case .createObject(let object): Set(object.partition.map { [$0.table] } ?? [])
     case .dropTables, .replaceStorage, .moveStorage, .dropObjects, .restartSequence, .tablespace, .node,

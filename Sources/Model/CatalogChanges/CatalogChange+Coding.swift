@@ -21,8 +21,8 @@ extension ByteWriter {
       writeArray(names) { $0.write($1) }
       write(ifExists)
       write(cascade)
-    case .truncate(let tables):
-      write(UInt8(3))
+    case .truncate(let tables, let isLoad):
+      write(UInt8(isLoad ? 27 : 3))
       writeArray(tables) { $0.writeVarint(UInt64($1.rawValue)) }
     case .replaceStorage(let table, let expectedVersion, let replacement):
       write(UInt8(4))
@@ -237,6 +237,8 @@ extension ByteReader {
       return .dropTables(try readTableNames(), ifExists: try readBool(), cascade: try readBool())
     case 3:
       return .truncate(try readArray { reader throws(CodingError) in try reader.readTableID() })
+    case 27:
+      return .truncate(try readArray { reader throws(CodingError) in try reader.readTableID() }, isLoad: true)
     case 4:
       return .replaceStorage(of: try readTableID(), expectedVersion: try readNarrow(), by: try readTableID())
     case 5: return .freeze(try readTableID(), expectedVersion: try readNarrow(), isFrozen: try readBool())

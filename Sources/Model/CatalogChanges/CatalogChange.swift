@@ -11,7 +11,8 @@ package indirect enum CatalogChange: Sendable {
   case dropTables([TableName], ifExists: Bool, cascade: Bool)
   /// New, empty tablets for each table and its indexes in one step; the old ones go away. Refused (0A000) while another
   /// table's foreign key refers to one of them. A partition gets a new number instead.
-  case truncate([TableID])
+  /// - Parameter isLoad: the transaction has locked the tables and found them empty, so foreign keys may refer to them.
+  case truncate([TableID], isLoad: Bool = false)
   /// Forbids (or allows again) writing to a table, under a new version: a tablet that answers reads of that version takes
   /// no writes any more. Refused if the table's version is not `expectedVersion`.
   case freeze(TableID, expectedVersion: UInt32, isFrozen: Bool)
@@ -86,7 +87,7 @@ package indirect enum CatalogChange: Sendable {
       table
     case .redefine(let table): table.id
     case .made(let change, _): change.changedTable
-    case .truncate(let tables), .dropObjects(let tables, _): tables.first
+    case .truncate(let tables, _), .dropObjects(let tables, _): tables.first
     case .standby: nil
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
       .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .endReadLeases, .adopt,

@@ -98,7 +98,7 @@ private enum Sample {
       ]),
       .createIndex(index, on: TableID(7), ifNotExists: true),
       .createObject(TableDescriptor(.schema, schema: "", name: "s")),
-      .made(.truncate([TableID(16_384)]), from: 77),
+      .made(.truncate([TableID(16_384)]), from: 77), .truncate([TableID(7)], isLoad: true),
       .redefine(
         TableDescriptor(
           .view(

@@ -222,6 +222,7 @@ extension Sample {
       "upgrade": .upgrade(to: 11), "spend token": .spendToken(7, by: [1, 2]),
       "made from": .made(.balance(isOn: true), from: 5), "drop slot": .slot(from: slot, to: nil),
       "create table in a new group": .createTable(founder, ifNotExists: false),
+      "truncate for a load": .truncate([table], isLoad: true),
     ]
     let owner = CatalogChangeRequest.Owner(transaction: Example.transaction, statement: 7)
     let requests = changes.map { name, change in

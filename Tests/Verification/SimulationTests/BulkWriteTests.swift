@@ -170,6 +170,45 @@ struct BulkWriteTests {
     #expect(try OpenSession(on: 2, of: cluster).run("SELECT count(*), sum(v) FROM m") == "200 20100")
   }
 
+  @Test("load a table beside the rows of one that refers to it")
+  func referenced() throws {
+    try run("CREATE TABLE c (k int REFERENCES b); INSERT INTO c VALUES (NULL)")
+    try run(Self.load)
+    #expect(count("a run is ingested as a file") > 0)
+    try run("INSERT INTO c VALUES (7)")
+    #expect(#expect(throws: SQLError.self) { try run("DELETE FROM b") }?.state == .foreignKeyViolation)
+    #expect(#expect(throws: SQLError.self) { try run("TRUNCATE b") }?.state == .featureNotSupported)
+    #expect(try run("SELECT FROM c").count == 2)
+  }
+
+  @Test(
+    "give each index of a loaded table the entries of its rows",
+    arguments: ["", "PARTITION BY HASH (k)"])
+  func entriesOfLoad(partitioning: String) throws {
+    try run("CREATE TABLE s (k int PRIMARY KEY, v int, w int, tags int[]) \(partitioning)")
+    for number in 0..<2 where !partitioning.isEmpty {
+      try run("CREATE TABLE s\(number) PARTITION OF s FOR VALUES WITH (MODULUS 2, REMAINDER \(number))")
+      try run("CREATE INDEX ON s\(number) (w DESC) WHERE v > \(number)")
+    }
+    for index in ["INDEX ON s (v) INCLUDE (w)", "UNIQUE INDEX ON s (w, k)", "INDEX ON s USING gin (tags)"] {
+      try run("CREATE \(index)")
+    }
+    try run("INSERT INTO s SELECT g * 7 % 40, g, nullif(g % 20, 19), ARRAY[g % 3, g] FROM generate_series(1, 40) g")
+    #expect(count("a run is ingested as a file") > 0)
+    try expectEntriesOfAllRows()
+  }
+
+  @Test("name the first row of a load that lacks its key", arguments: [(3, 30), (30, 3)])
+  func firstAbsentKey(rowOfV: Int, rowOfW: Int) throws {
+    try run(Self.load)
+    try run("CREATE TABLE c (k int PRIMARY KEY, v int REFERENCES b, w bigint REFERENCES b)")
+    let values = [rowOfV, rowOfW].map { "CASE WHEN g >= \($0) THEN 200 - g ELSE g % 2 END" }.joined(separator: ", ")
+    let error = #expect(throws: SQLError.self) {
+      try run("INSERT INTO c SELECT -g, \(values) FROM generate_series(1, 40) g")
+    }
+    #expect(error?.detail == #"Key (\#(rowOfV == 3 ? "v" : "w"))=(197) is not present in table "b"."#)
+  }
+
   @Test("keep a row that comes at any moment of a load")
   func lateRow() throws {
     for round in 0..<30 {

@@ -14,7 +14,7 @@ import Values
 struct ChangeTests {
   @Test("the changes lead from one state of the tables to the next, beside splits, moves and crashes")
   func underFaults() async throws {
-    let reports = try await onAllCores([WorkloadKind.bank, .unique, .alter, .load]) { workload in
+    let reports = try await onAllCores([WorkloadKind.bank, .unique, .alter, .load, .purge]) { workload in
       var settings = SimulationRun.Settings(workload: workload)
       (settings.readsChanges, settings.nodes) = (true, 4)
       settings.families = [.split, .merge, .drain, .handOver, .crash]
@@ -31,6 +31,22 @@ struct ChangeTests {
       "INSERT INTO t VALUES (9); INSERT INTO t VALUES (2); UPDATE t SET k = 1 WHERE k = 9; DELETE FROM t WHERE k = 2")
     try slot.run("UPDATE t SET k = k")
     #expect(try slot.changes() == ["insert 9", "insert 2", "update 9 to 1", "delete 2", "update 1 to 1"])
+  }
+
+  @Test("a stream empties a referenced table only together with those that refer to it")
+  func referencedLoad() throws {
+    let slot = try Slot(
+      after: """
+        CREATE TABLE p (k int PRIMARY KEY); CREATE TABLE c (k int REFERENCES p); CREATE TABLE other (k int);
+        INSERT INTO other VALUES (1)
+        """)
+    let load = "LOCK p; COMMENT ON TABLE p IS 'locked'; INSERT INTO p SELECT generate_series(1, 20)"
+    try slot.run("BEGIN; \(load); TRUNCATE p, c; TRUNCATE other; COMMIT")
+    try slot.run("INSERT INTO other VALUES (2)")
+    try slot.run("BEGIN; \(load); TRUNCATE other; COMMIT")
+    #expect(slot.hasIngested)
+    #expect(
+      try slot.changes().filter { $0.hasPrefix("truncate") } == ["truncate p c", "truncate other", "truncate other"])
   }
 
   @Test("a rule that comes right after a slot takes no history from it, and bars the nodes that it forbids")
@@ -83,7 +99,7 @@ struct ChangeTests {
     try slot.run("DROP TABLESPACE first")
     try slot.run("INSERT INTO t VALUES (1)")
     try slot.run("TRUNCATE t", thenWait: 5)
-    #expect(try slot.changes() == ["insert 1", "truncate"])
+    #expect(try slot.changes() == ["insert 1", "truncate t"])
   }
 
   @Test("a stream says that its history is gone where that went with a tablespace")
@@ -139,6 +155,8 @@ private struct Slot {
     cluster.advance(seconds: seconds)
   }
 
+  var hasIngested: Bool { cluster.world.faults.probeCount("a run is ingested as a file") > 0 }
+
   func hasMisplacedRows() throws -> Bool { try cluster.run(on: 1) { !$0.catalog.current.misplacedRetired.isEmpty } }
 
   func run(_ sql: String, thenWait seconds: UInt64 = 0) throws {
@@ -176,7 +194,7 @@ private struct Slot {
     case .insert(let table, let row): "insert \(text(row, table))"
     case .update(let table, let old, let new): "update \(text(old, table)) to \(text(new, table))"
     case .delete(let table, let row): "delete \(text(row, table))"
-    case .truncate: "truncate"
+    case .truncate(let tables): "truncate \(tables.map(\.name).joined(separator: " "))"
     case .message(let message): message.prefix
     }
   }

@@ -58,10 +58,11 @@ final class Transition {
         try await window.add(old: nil, new: row, of: leaf, key: key, at: place)
       }
     }
-    var wasWritten = false
-    for leaf in emptied where try await addSteps(atFormerKeysOf: leaf, to: window) { wasWritten = true }
-    if !wasWritten, try await isLoad(of: emptied) { return }
-    try await addTruncations(of: emptied.filter { $0.route?.actions.contains(.truncate) == true }, to: window)
+    var written: Set<TableID> = []
+    for leaf in emptied where try await addSteps(atFormerKeysOf: leaf, to: window) { written.insert(leaf.object.id) }
+    if written.isEmpty, try await isLoad(of: emptied) { return }
+    try await addTruncations(
+      of: emptied.filter { $0.route?.actions.contains(.truncate) == true }, written: written, to: window)
   }
 
   /// Of a leaf whose keys are new. A load has written its rows before the commit, and without steps.
@@ -97,7 +98,8 @@ final class Transition {
     return isFound
   }
 
-  private func addTruncations(of emptied: [Leaf], to window: Window) async throws(SQLError) {
+  /// - Parameter written: those that the transaction has written to before it emptied them.
+  private func addTruncations(of emptied: [Leaf], written: Set<TableID>, to window: Window) async throws(SQLError) {
     var leaves: [StepPlace: [Leaf]] = [:]
     for leaf in emptied {
       for place in try await changesOfKeys(of: leaf, withCopies: false) { leaves[place, default: []].append(leaf) }
@@ -115,6 +117,8 @@ final class Transition {
       let tables = together.compactMap(\.table).filter { told.insert($0.id).inserted }
       // A load empties its table again.
       if truncated.isSuperset(of: tables.map(\.id)) { continue }
+      // A load also empties a table without those that refer to it, which a consumer would refuse.
+      if written.isDisjoint(with: ids), isReferenced(together), try await wereEmpty(together) { continue }
       truncated.formUnion(tables.map(\.id))
       try await window.add(truncationOf: tables, at: place)
     }
@@ -191,16 +195,31 @@ final class Transition {
 
   /// A load gives empty tables new keys, as `TRUNCATE` does, and writes its rows before it commits.
   private func isLoad(of emptied: [Leaf]) async throws(SQLError) -> Bool {
-    func hadRows(in ranges: [KeyRange]) async throws(SQLError) -> Bool {
-      var found = false
-      try await reader.read(ranges.merged, since: nil, at: time.previous) { _ in
-        found = true
-        return false
-      }
-      return found
+    try await hadRows(in: emptied.map(\.range)) ? try await wereEmpty(emptied) : false
+  }
+
+  /// At their former keys.
+  private func wereEmpty(_ leaves: [Leaf]) async throws(SQLError) -> Bool {
+    try await !hadRows(in: leaves.compactMap { before.leaves[$0.object.id]?.range })
+  }
+
+  /// Right before the commit.
+  private func hadRows(in ranges: [KeyRange]) async throws(SQLError) -> Bool {
+    var found = false
+    try await reader.read(ranges.merged, since: nil, at: time.previous) { _ in
+      found = true
+      return false
     }
-    guard try await hadRows(in: emptied.map(\.range)) else { return false }
-    return try await !hadRows(in: emptied.compactMap { before.leaves[$0.object.id]?.range })
+    return found
+  }
+
+  /// Whether a published table besides these has a foreign key to one of them.
+  private func isReferenced(_ leaves: [Leaf]) -> Bool {
+    let roots = Set(leaves.map(\.root.id))
+    return [before, after].contains { epoch in
+      let referring = Set(roots.flatMap(epoch.catalog.referencing).map(\.id)).subtracting(roots)
+      return epoch.wanted.contains { referring.contains($0.root.id) }
+    }
   }
 
   // MARK: A copy

@@ -11,7 +11,7 @@ final class Copier: Sendable {
   private let context: WorkerContext
   /// Partitions stand under their table, whose storage they share.
   private let parts: [TableID: [TableCopy.Part]]
-  private let queue: Mutex<CopyQueue>
+  private let waiting: Mutex<ArraySlice<TableID>>
   private let failures = Mutex<[SQLError]>([])
 
   private static let lanesMax = 4
@@ -25,7 +25,7 @@ final class Copier: Sendable {
     if all.isEmpty { return nil }
     self.context = context
     parts = Dictionary(grouping: all) { $0.table.partition?.table ?? $0.table.id }
-    queue = Mutex(CopyQueue(parts.keys.sorted()) { catalog.referencing($0).map(\.id) })
+    waiting = Mutex(parts.keys.sorted()[...])
   }
 
   /// - Returns: for how many lanes the publisher has room. Where it can, that leaves a slot and a sender to others.
@@ -47,7 +47,7 @@ final class Copier: Sendable {
       for await case let refusal? in group { refusals.append(refusal) }
       return refusals
     }
-    if let refusal = refusals.first, !queue.withLock({ $0.isEmpty }) { throw refusal }
+    if let refusal = refusals.first, !waiting.withLock({ $0.isEmpty }) { throw refusal }
     return failures.withLock { $0 }
   }
 
@@ -56,16 +56,12 @@ final class Copier: Sendable {
       try await context.sessions.withSession(number: number) { session, _ throws(SQLError) in
         try await context.takeOwnersRole(in: session)
         var publisher: Publisher?
-        while !queue.withLock({ $0.isEmpty }) {
+        while !waiting.withLock({ $0.isEmpty }) {
           if publisher == nil { publisher = try await context.connect() }
-          if let table = queue.withLock({ $0.begin() }) {
-            let isSettled = await copy(parts[table, default: []][...], from: &publisher, session)
-            queue.withLock { $0.end(table, isPostponed: !isSettled) }
-            // A worker that was replaced takes no further table.
-            if publisher == nil { try await context.progress(in: session).requireOwn() }
-          } else if await !context.runtime.sleep(nanoseconds: 20_000_000) {
-            return
-          }
+          guard let table = waiting.withLock({ $0.popFirst() }) else { return }
+          await copy(parts[table, default: []][...], from: &publisher, session)
+          // A worker that was replaced takes no further table.
+          if publisher == nil { try await context.progress(in: session).requireOwn() }
         }
       }
       return nil
@@ -73,9 +69,8 @@ final class Copier: Sendable {
   }
 
   /// - Parameter publisher: nil after a failure, which frees its slot and its locks.
-  /// - Returns: false after a failure that the next attempt is likely to get past.
   private func copy(_ parts: ArraySlice<TableCopy.Part>, from publisher: inout Publisher?, _ session: LocalSession)
-    async -> Bool
+    async
   {
     var left = parts
     // The partitions of an import have the same bounds on both sides, so their rows can go through their table.
@@ -94,12 +89,11 @@ final class Copier: Sendable {
         // One by one, the error names its partition.
         if error.mayPass || !joinsParts || left.count == 1 {
           failures.withLock { $0.append(error.about("copy of table \"\(first.name.shown)\"")) }
-          if error.mayPass { return false }
+          if error.mayPass { return }
           left.removeFirst()
         }
       }
       joinsParts = false
     }
-    return true
   }
 }

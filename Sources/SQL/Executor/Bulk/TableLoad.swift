@@ -1,5 +1,4 @@
 import CatalogChanges
-import Coding
 import Expressions
 import KeyValueLayer
 import Keys
@@ -34,14 +33,12 @@ package final class TableLoad: Sendable {
   private let executor: Executor
   private let transaction: any Transaction
   private let ingester: any Ingester
-  private let writer: BulkWriter
+  private let sorters: LoadSorters
   private let permission: LoadPermission
   private let hasEnded = Atomic(false)
   private let rowCount = Atomic(0)
 
-  /// A load empties so many tables at most.
-  private static let tablesMax = 32
-  /// A load has each tablet of these tables made anew. Any load may ask for so many.
+  /// A load has each tablet of its table and of the indexes made anew. Any load may ask for so many.
   private static let fewTabletsMax = 64
 
   /// - Returns: nil where the rows have to be written the ordinary way.
@@ -50,25 +47,28 @@ package final class TableLoad: Sendable {
       transaction.options.isolation == .readCommitted, !transaction.options.isHomeRegionOnly,
       let ingester = executor.dataPlane.ingester(for: transaction)
     else { return nil }
-    (self.table, self.executor, self.transaction, self.ingester) = (table, executor, transaction, ingester)
-    (writer, self.permission) = (
-      BulkWriter(
-        for: table.emptied(in: transaction.catalog), in: transaction.catalog, limits: executor.limits,
-        loop: permission.loop),
-      permission
-    )
-    guard let tables = emptiedTables()?.tables else { return nil }
+    self.table = table
+    self.executor = executor
+    self.transaction = transaction
+    self.ingester = ingester
+    self.permission = permission
+    sorters = try LoadSorters(
+      for: table, checking: executor.settings.isReplica ? [] : table.checkedKeys, in: transaction.catalog,
+      limits: executor.limits, loop: permission.loop)
+    guard newTabletCount() != nil else { return nil }
     try await ingester.willLoad(table.id, deadline: executor.deadline)
-    guard try await areEmpty(tables) else { return nil }
+    guard try await isEmpty() else { return nil }
     executor.limits.spillSources?.add(table.allKeys, in: transaction.catalog)
   }
 
-  /// The table and all that refer to it, which get new storage together; nil where one of them cannot.
-  private func emptiedTables() -> (tables: [TableID], tabletCount: Int)? {
+  /// How many tablets the table's new storage needs; nil where it cannot get any.
+  private func newTabletCount() -> Int? {
     let catalog = transaction.catalog
-    guard catalog.tables[table.id]?.version == table.version, table.indexes.allSatisfy({ $0.state == .ready }) else {
-      return nil
-    }
+    guard let current = catalog.tables[table.id], current.version == table.version, !current.isFrozen,
+      table.indexes.allSatisfy({ $0.state == .ready }), !ingester.hasRows(in: table.id),
+      catalog.holder(of: table.id, besides: transaction.id) == nil, permission.standsAlone || isLocked(table.id),
+      mayBeReferenced || catalog.holdersOfKeys(toRowsOf: table, besides: [table.id]).isEmpty
+    else { return nil }
     // Each row has to be compared with the others.
     if table.indexes.contains(where: \.isExclusion) || !catalog.globalKeys(of: table).isEmpty { return nil }
     // A load checks the foreign keys of all its rows.
@@ -77,24 +77,18 @@ package final class TableLoad: Sendable {
       table.indexes.contains(where: \.deferral.isDeferrable)
       || table.foreignKeys.contains(where: \.deferral.isDeferrable)
     if isDeferrable, !permission.standsAlone { return nil }
-    var (tables, visited, tabletCount) = ([table.id], 0, 0)
-    while visited < tables.count {
-      guard let next = catalog.tables[tables[visited]], !next.isFrozen, !ingester.hasRows(in: next.id),
-        catalog.holder(of: next.id, besides: transaction.id) == nil, permission.standsAlone || isLocked(next.id)
-      else { return nil }
-      for relation in [next] + next.indexes.compactMap({ catalog.tables[$0.relation] }) {
-        let parts = catalog.parts(of: relation)
-        let ownCount = parts.count { $0.tablet.table != nil }
-        // New storage would lose the splits of shared tablets.
-        if ownCount == 0, parts.count > 1, relation.storage.group == nil { return nil }
-        tabletCount += ownCount
-      }
-      tables += catalog.referencing(next.id).map(\.id).filter { !tables.contains($0) }
-      if tables.count > Self.tablesMax { return nil }
-      visited += 1
+    var tabletCount = 0
+    for relation in [current] + current.indexes.compactMap({ catalog.tables[$0.relation] }) {
+      let parts = catalog.parts(of: relation)
+      let ownCount = parts.count { $0.tablet.table != nil }
+      // New storage would lose the splits of shared tablets.
+      if ownCount == 0, parts.count > 1, relation.storage.group == nil { return nil }
+      tabletCount += ownCount
     }
-    return (tables, tabletCount)
+    return tabletCount
   }
+
+  private var mayBeReferenced: Bool { transaction.catalog.clusterVersion >= ClusterVersion.referencedLoads }
 
   /// A new tablet costs about as much as writing a quarter of a batch of rows the ordinary way.
   private func isWorth(tabletCount: Int) -> Bool {
@@ -104,26 +98,23 @@ package final class TableLoad: Sendable {
 
   private func isLocked(_ table: TableID) -> Bool { transaction.catalog.pending[table]?.owner == transaction.id }
 
-  /// As they are committed now, or as the transaction has made them. The statement's snapshot stays as it is.
-  private func areEmpty(_ tables: [TableID]) async throws(SQLError) -> Bool {
-    for id in tables {
-      guard let table = transaction.catalog.tables[id] else { return false }
-      do throws(SQLError) {
-        guard try await ingester.isEmpty(table, deadline: executor.deadline) else { return false }
-      } catch  where error.state == .serializationFailure {
-        return false
-      }
+  /// As the table is committed now, or as the transaction has made it. The statement's snapshot stays as it is.
+  private func isEmpty() async throws(SQLError) -> Bool {
+    guard let current = transaction.catalog.tables[table.id] else { return false }
+    do throws(SQLError) {
+      return try await ingester.isEmpty(current, deadline: executor.deadline)
+    } catch  where error.state == .serializationFailure {
+      return false
     }
-    return true
   }
 
   /// Takes rows that satisfy the table's rules.
   /// - Parameter ordinals: their places in the input.
   package func add(_ rows: [Row], ordinals: some Sequence<Int>) async throws(SQLError) {
     // Other modules call this unspecialized.
-    for (row, ordinal) in zip(rows, Array(ordinals.prefix(rows.count))) { try writer.add(row, ordinal: ordinal) }
+    for (row, ordinal) in zip(rows, Array(ordinals.prefix(rows.count))) { try sorters.add(row, ordinal: ordinal) }
     rowCount.add(rows.count, ordering: .relaxed)
-    if try await writer.makeRoom() { return }
+    if try await sorters.makeRoom() { return }
     hasEnded.store(true, ordering: .releasing)
     try await insert(into: table)
   }
@@ -134,23 +125,44 @@ package final class TableLoad: Sendable {
   /// Writes the rows, with their index entries, and checks their foreign keys.
   /// - Parameter located: adds to an error where in the input its row is.
   package func finish(located: (SQLError, _ ordinal: Int) -> SQLError = { error, _ in error }) async throws(SQLError) {
-    guard let (tables, tabletCount) = emptiedTables(), isWorth(tabletCount: tabletCount), try await areEmpty(tables)
+    guard let tabletCount = newTabletCount(), isWorth(tabletCount: tabletCount), try await isEmpty()
     else { return try await insert(into: table) }
-    let unlocked = tables.filter { !isLocked($0) }
-    if !unlocked.isEmpty {
-      guard await ingester.claim(unlocked) else { return try await insert(into: table) }
-      for id in unlocked { try await lock(id == table.id ? table : try current(id)) }
+    if !isLocked(table.id) {
+      guard await ingester.claim([table.id]) else { return try await insert(into: table) }
+      try await lock(table)
       // A row may have come before the lock. Emptying the table would lose it.
-      guard try await areEmpty(unlocked) else { return try await insert(into: try current(table.id)) }
+      guard try await isEmpty() else { return try await insert(into: try current(table.id)) }
     }
-    _ = try await transaction.change(.truncate(tables), deadline: executor.deadline)
-    let loaded = try current(table.id)
-    if let duplicate = try await writer.ingestDistinct(into: loaded, by: ingester, deadline: executor.deadline) {
-      let error = writer.codec.uniqueViolation(by: duplicate.row, writer.format)
-      throw duplicate.ordinal.map { located(error, $0) } ?? error
+    _ = try await transaction.change(.truncate([table.id], isLoad: mayBeReferenced), deadline: executor.deadline)
+    try await ingest(sorters.rows, located: located)
+    for index in table.indexes {
+      if let writer = sorters.takeEntries(of: index) {
+        try await ingest(writer, located: located)
+      } else {
+        try await fill(index)
+      }
     }
-    for index in loaded.indexes { try await fill(index) }
-    if !executor.settings.isReplica { for key in loaded.checkedKeys { try await check(key) } }
+    var violations: [LoadedReferences.Violation] = []
+    for references in sorters.references {
+      if let violation = try await check(references) { violations.append(violation) }
+    }
+    if let first = violations.min(by: { $0.ordinal < $1.ordinal }) { throw first.error }
+  }
+
+  /// Writes the rows of the table, or the entries of an index, into their new storage.
+  private func ingest(_ writer: BulkWriter, located: (SQLError, _ ordinal: Int) -> SQLError) async throws(SQLError) {
+    let target = try current(writer.codec.table.id)
+    guard let duplicate = try await writer.ingestDistinct(into: target, by: ingester, deadline: executor.deadline)
+    else { return }
+    let error = violation(by: duplicate.row, of: writer)
+    throw duplicate.ordinal.map { located(error, $0) } ?? error
+  }
+
+  private func violation(by duplicate: Row, of writer: BulkWriter) -> SQLError {
+    var error = writer.codec.uniqueViolation(by: duplicate, writer.format)
+    error.schema = table.schema
+    error.table = table.name
+    return error
   }
 
   private func current(_ id: TableID) throws(SQLError) -> TableDescriptor {
@@ -171,71 +183,27 @@ package final class TableLoad: Sendable {
 
   private func insert(into table: TableDescriptor) async throws(SQLError) {
     let inserter = try await RowInserter(into: table, [], executor)
-    try await writer.takeBack { rows throws(SQLError) in try await inserter.store(rows) }
+    try await sorters.takeRows().takeBack { rows throws(SQLError) in try await inserter.store(rows) }
   }
 
+  /// Reads the loaded rows for their entries.
   private func fill(_ index: IndexDescriptor) async throws(SQLError) {
     transaction.beginStatement()
     let fill = try IndexFill(
       index.relation, of: table.id, in: transaction, by: ingester, limits: executor.limits, loop: permission.loop,
       deadline: executor.deadline)
-    try await fill.run { entries throws(SQLError) in
-      var error = fill.writer.codec.uniqueViolation(by: entries[0], fill.writer.format)
-      (error.schema, error.table) = (table.schema, table.name)
-      throw error
-    }
+    try await fill.run { entries throws(SQLError) in throw violation(by: entries[0], of: fill.writer) }
   }
 
-  // MARK: Foreign keys
-
-  /// Values of a foreign key that are remembered as checked. With more of them the referenced table is locked, and not its rows.
-  private static let checkedValuesMax = 100_000
-  private static let checkedAtOnce = 4_000
-
-  private func check(_ key: ForeignKey) async throws(SQLError) {
-    transaction.beginStatement()
-    let table = try current(table.id)
-    var scan = WholeScan(of: table, positions: Set(key.columns), in: transaction, deadline: executor.deadline)
-    var (checked, values): (Set<[UInt8]>, ByteWriter) = ([], ByteWriter())
-    var rows: [Row] = []
-    while try await scan.next({ row in
-      guard key.applies(to: row, of: table) else { return }
-      values.bytes.removeAll(keepingCapacity: true)
-      for position in key.columns { values.write(row[position]) }
-      if checked.insert(values.bytes).inserted { rows.append(row) }
-    }) != nil {
-      if checked.count > Self.checkedValuesMax {
-        checked = []
-        if !isLocked(key.referencedTable) { try await lock(try current(key.referencedTable)) }
-      }
-      for start in stride(from: 0, to: rows.count, by: Self.checkedAtOnce) {
-        try await check(key, of: table, in: rows[start...].prefix(Self.checkedAtOnce))
-      }
-      rows = []
+  private func check(_ references: LoadedReferences) async throws(SQLError) -> LoadedReferences.Violation? {
+    let referenced = references.key.referencedTable
+    return try await references.firstViolation(in: transaction) { read throws(SQLError) in
+      transaction.beginStatement()
+      return isLocked(referenced)
+        ? try await transaction.read(read, locking: nil, deadline: executor.deadline).all()
+        : try await transaction.readNewest(read, locking: ReferencedKeys.locking, deadline: executor.deadline).all()
+    } lockTable: { () throws(SQLError) in
+      if !isLocked(referenced) { try await lock(try current(referenced)) }
     }
-  }
-
-  private func check(_ key: ForeignKey, of table: TableDescriptor, in rows: ArraySlice<Row>) async throws(SQLError) {
-    var keys = try ReferencedKeys(of: key, on: table, in: transaction.catalog)
-    for row in rows { try keys.add(row) }
-    guard let read = keys.read else { return }
-    transaction.beginStatement()
-    let batches =
-      isLocked(key.referencedTable)
-      ? try await transaction.read(read, locking: nil, deadline: executor.deadline)
-      : try await transaction.readNewest(read, locking: ReferencedKeys.locking, deadline: executor.deadline)
-    try keys.check(try await batches.all())
-  }
-}
-
-extension TableDescriptor {
-  /// With the layout of keys and rows that it will have when it is emptied: each partition gets a new storage then.
-  fileprivate func emptied(in catalog: CatalogSnapshot) -> TableDescriptor {
-    var table = self
-    table.partitionStorages = PartitionStorages()
-    for number in catalog.numbersWithStorage(catalog.partitions(of: self)) {
-      table.partitionStorages[number] = PartitionStorage(StorageID(table: 0, index: UInt32(number)))
-    }
-    return table
   }
 }

@@ -6,6 +6,7 @@ import Values
 
 /// W-LOAD: one client fills new tables in bulk and builds indexes on them, while the others write single rows to the same tables. In
 /// the end a load is there whole or not at all, no acknowledged row is lost, and each index has just the entries of its table's rows.
+/// A second table refers to the first. It may be loaded too, and has no row without its key.
 package final class LoadWorkload: Workload {
   package let tables: [NewTable] = []
   package let clientCount = 3
@@ -55,6 +56,7 @@ package final class LoadWorkload: Workload {
     }
     state.withLock { ($0.rounds[table], $0.current) = (Round(), table) }
     await createIndex("\(table)_before", on: table, client)
+    await run("CREATE TABLE \(table)_child (k bigint PRIMARY KEY, v bigint REFERENCES \(table))", client)
     let hasDuplicate = client.oneIn(5)
     let rows = "generate_series(0, \(hasDuplicate ? Self.rowCount : Self.rowCount - 1)) g"
     let reply = await run("INSERT INTO \(table) SELECT g * 17 % \(Self.rowCount), g FROM \(rows)", client)
@@ -67,6 +69,7 @@ package final class LoadWorkload: Workload {
       case .refused, .notSent: break
       }
     }
+    await run("INSERT INTO \(table)_child SELECT g, g / 2 FROM generate_series(0, \(Self.rowCount)) g", client)
     if split.isEmpty, client.oneIn(3) { await run("ALTER TABLE \(table) SPLIT AT VALUES ((20))", client) }
     await createIndex("\(table)_after", on: table, client)
   }
@@ -86,6 +89,10 @@ package final class LoadWorkload: Workload {
     let number = state.withLock { state in
       state.lastNumber += 1
       return state.lastNumber
+    }
+    if client.oneIn(10) {
+      await run("INSERT INTO \(table)_child VALUES (\(number), \(client.oneIn(2) ? "NULL" : "7"))", client)
+      return
     }
     guard client.oneIn(8) else {
       await run("UPDATE \(table) SET v = \(number) WHERE k = \(client.random(below: UInt64(Self.rowCount)))", client)
@@ -121,6 +128,10 @@ package final class LoadWorkload: Workload {
         return "\(table) has \(loadedCount) of the \(Self.rowCount) rows of its load, and its client heard otherwise"
       }
       if let lost = Set(round.inserted).subtracting(rows.map { $0[0] }).min() { return "\(table) has lost row \(lost)" }
+      let referenced = Set(try pairs("\(table)_child").flatMap { $0.dropFirst() })
+      if let absent = referenced.subtracting(rows.map { $0[0] }).min() {
+        return "\(table) lacks referenced row \(absent)"
+      }
       for index in round.indexes {
         let entries = try pairs(index).map { [$0[1], $0[0]] }
         guard entries.count == rows.count, Set(entries) == Set(rows) else {
