@@ -71,6 +71,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case regions
   case jobs
   case cron
+  case purge
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -78,7 +79,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     switch self {
     case .vector, .cron: false
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
-      .alter, .keyValue, .jobs, .regions:
+      .alter, .keyValue, .jobs, .regions, .purge:
       true
     case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant,
       .convert, .report, .constraints:
@@ -113,6 +114,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .load: LoadWorkload(scale: scale)
     case .vector: VectorWorkload(scale: scale)
     case .keyValue: KeyValueWorkload(scale: scale)
+    case .purge: PurgeWorkload(scale: scale)
     case .cron: CronWorkload(scale: scale)
     case .jobs: JobWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)

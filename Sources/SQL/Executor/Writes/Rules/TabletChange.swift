@@ -56,7 +56,7 @@ final class TabletChange: @unchecked Sendable {
   private var writer: RowWriter?
 
   /// The gateway works on so many changed rows at a time.
-  private static let rowsPerPart = 20_000
+  private var rowsPerPart: Int { 5 * executor.limits.queriedBatchRows }
 
   /// - Returns: nil where the operator has to run.
   init?(_ compiled: Compiled, _ operation: RowOperation, _ executor: Executor) {
@@ -135,7 +135,7 @@ final class TabletChange: @unchecked Sendable {
     guard let store = writer.store else { return false }
     let mayBeRefused = compiled.mayBeRefused
     let isFew =
-      if case .points(let keys) = given.keys(in: executor.catalog) { keys.count <= Self.rowsPerPart } else { false }
+      if case .points(let keys) = given.keys(in: executor.catalog) { keys.count <= rowsPerPart } else { false }
     // The writer follows many rows while the tablets go on. It can neither roll back nor run a statement then.
     guard isFew || !mayBeRefused && mayUseLeader else { return false }
     var mutation = given
@@ -147,7 +147,7 @@ final class TabletChange: @unchecked Sendable {
       || operation.steps.hasTransitionTables || compiled.changesEntries
     var early: EarlyChanges?
     if mutation.wantsChanges, !isFew {
-      early = EarlyChanges(rowCount: Self.rowsPerPart) { changes throws(SQLError) in
+      early = EarlyChanges(rowCount: rowsPerPart) { changes throws(SQLError) in
         try await self.writer?.adopt(changes, of: self.operation, mayBeRefused: false)
       }
     }
@@ -163,9 +163,9 @@ final class TabletChange: @unchecked Sendable {
       return false
     }
     do throws(SQLError) {
-      for start in stride(from: 0, to: result.changes.count, by: Self.rowsPerPart) {
+      for start in stride(from: 0, to: result.changes.count, by: rowsPerPart) {
         try await writer.adopt(
-          Array(result.changes[start...].prefix(Self.rowsPerPart)), of: operation, mayBeRefused: mayBeRefused)
+          Array(result.changes[start...].prefix(rowsPerPart)), of: operation, mayBeRefused: mayBeRefused)
       }
     } catch { throw await writer.firstError(before: error) }
     return true
