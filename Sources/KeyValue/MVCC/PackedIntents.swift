@@ -11,7 +11,7 @@ package struct PackedIntents: Hashable, Sendable {
   package private(set) var tally = WriteTally()
 
   package init(_ intents: [IntentWrite]) {
-    var writer = ByteWriter()
+    var writer = ByteWriter(reservingCapacity: intents.indices.reduce(0) { $0 + intents[$1].document.byteCount + 8 })
     for intent in intents {
       writer.writeVarint(UInt64(intent.statement))
       writer.write(intent.strength.rawValue)

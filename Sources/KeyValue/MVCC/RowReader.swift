@@ -268,14 +268,15 @@ extension RowReader {
   /// What became of the rows that were at some keys at a time, by the stored versions. Rows that were kept are left out.
   /// Many keys take one pass, which skips the files that are older than the time.
   package func fates(of documentKeys: [[UInt8]], after time: HybridTime) throws(MVCCError) -> [[UInt8]: RowFate] {
-    var unsure = documentKeys.filter {
-      if case .known(let newest) = store.rows.look(up: $0) { newest.time > time } else { true }
+    let isSweep = documentKeys.count >= RowSweep.keysMin
+    var unsure = documentKeys
+    if !isSweep {
+      unsure.removeAll { if case .known(let newest) = store.rows.look(up: $0) { newest.time <= time } else { false } }
     }
     if unsure.isEmpty { return [:] }
     unsure.sort { KeyRange.isLess($0, $1) }
     var fates: [[UInt8]: RowFate] = [:]
     do throws(StorageError) {
-      let isSweep = unsure.count >= RowSweep.keysMin
       var cursor =
         isSweep
         ? try store.cursor(
@@ -285,6 +286,8 @@ extension RowReader {
       for key in unsure {
         if !isSweep {
           try cursor.seek(toVersionOf: key, notAfter: .max)
+        } else if !cursor.isValid {
+          break
         } else if try !cursor.step(to: key, stepsMax: RowSweep.stepsBeforeSeek) {
           try cursor.seek(to: key)
         }

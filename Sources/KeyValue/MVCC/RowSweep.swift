@@ -24,7 +24,7 @@ struct RowSweep: ~Copyable {
   /// Moves to the newest version of a document at or before `time`.
   /// - Returns: whether there is one.
   mutating func find(_ documentKey: [UInt8], notAfter time: HybridTime) throws(StorageError) -> Bool {
-    let key = VersionedKey.encode(document: documentKey, time: time, writeID: .max)
+    let key = time == .max ? documentKey : VersionedKey.encode(document: documentKey, time: time, writeID: .max)
     if try cursor.step(to: key, stepsMax: Self.stepsBeforeSeek) {
       credit += 1
     } else {
