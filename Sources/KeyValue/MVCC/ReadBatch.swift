@@ -32,6 +32,8 @@ package struct BatchLimits: Sendable {
   package var versionsMax = 100_000
   /// After so many the read is given up with 54000, whatever its pipeline is.
   package var versionsInAllMax = Int.max
+  /// The same after so many rows that the filter has rejected one by one.
+  package var rejectedRowsMax = Int.max
   /// What a sort or a grouping may keep in memory.
   package var memoryMax = 64 << 20
   /// Asked now and then; the read ends with 57014 once it is true.

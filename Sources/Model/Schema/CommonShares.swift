@@ -24,6 +24,9 @@ package struct CommonShares: Sendable {
     self.init(terms: terms, rowCount: rowCount)
   }
 
+  /// A guess for a term without a share: the geometric mean of one row and of the most rows that may lack one.
+  static func unlistedShare(rowCount: Double) -> Double { min(rowCount, rowsMin).squareRoot() / max(1, rowCount) }
+
   package var isEmpty: Bool { byFingerprint.isEmpty }
 
   /// The largest first.

@@ -63,7 +63,10 @@ extension TableStatistics {
     for (id, column) in columns where id != Self.partitionsID { bare.columns[id] = withheld(column) }
     for var own in expressions where keepsShares {
       own.values = withheld(own.values)
-      if !own.terms.isEmpty { own.termShares = CommonShares(terms: own.terms, rowCount: rowCount) }
+      if !own.terms.isEmpty {
+        own.termShares = CommonShares(terms: own.terms, rowCount: rowCount)
+        own.rareTermFraction = max(own.rareTermFraction, CommonShares.unlistedShare(rowCount: rowCount))
+      }
       own.terms = [:]
       bare.expressions.append(own)
     }

@@ -154,6 +154,7 @@ struct ReadRun {
   private mutating func push() throws(MVCCError) {
     rowsRead += 1
     do { isDone = try !runner.push(row) } catch { throw .statement(error) }
+    if isStreaming, !isDone, rowsRead - runner.readyCount > limits.rejectedRowsMax { throw .tooManyVersions }
   }
 
   /// Whether the batch has reached one of its limits.

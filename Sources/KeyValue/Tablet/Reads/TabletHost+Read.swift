@@ -127,7 +127,9 @@ extension TabletHost {
       }
       guard !request.read.isLong, request.read.isCheap else { return nil }
       let slice = ReadSlice(request: request, reader: reader, held: held, time: time)
-      let batch = try slice.run(versionsMax: Self.inlineVersionsMax).get()
+      let hasColumns = request.read.usesColumnCache && !request.read.isBackward && request.read.rowsOfRangeMax == nil
+      let rejectedRowsMax = hasColumns ? Self.inlineRejectedRowsMax : .max
+      let batch = try slice.run(versionsMax: Self.inlineVersionsMax, rejectedRowsMax: rejectedRowsMax).get()
       return batch.resume == nil ? batch : nil
     } catch {
       return nil
@@ -139,6 +141,8 @@ extension TabletHost {
   /// Nor may a scan look at more versions on the loop, which takes less than a millisecond. One that has to is given up there,
   /// and begins anew on a thread. A hundred rows that are changed often have a thousand versions.
   private static var inlineVersionsMax: Int { 2_000 }
+  /// Nor may its filter reject more rows there, if a thread could test them by the column cache.
+  private static var inlineRejectedRowsMax: Int { 256 }
 
   private func finish(
     _ result: Result<ReadBatch, MVCCError>, of slice: ReadSlice, at replica: TabletReplica
@@ -163,12 +167,14 @@ struct ReadSlice: Sendable {
   var partCount = 1
 
   /// - Parameter versionsMax: after so many stored versions a scan fails.
+  /// - Parameter rejectedRowsMax: the same for rows that its filter rejects.
   func run(
-    versionsMax: Int = .max, until mark: CancellationMark? = nil
+    versionsMax: Int = .max, rejectedRowsMax: Int = .max, until mark: CancellationMark? = nil
   ) -> Result<ReadBatch, MVCCError> {
     var limits = BatchLimits()
     if let mark { limits.isCanceled = { mark.isSet } }
     limits.versionsInAllMax = versionsMax
+    limits.rejectedRowsMax = rejectedRowsMax
     limits.rowsMax = max(1, request.maxRows / partCount)
     limits.bytesMax = max(1, request.maxBytes / partCount)
     limits.memoryMax /= partCount
