@@ -346,9 +346,12 @@ struct JoinGraph {
 
   /// The different values that a loop's parameter takes.
   func runCount(of value: Expression) -> Double {
-    guard let column = value.plainColumn, let unit = unitOfColumn[column], units[unit].relation.hasOneValue(in: column)
-    else { return distinctCount(of: value) }
-    return 1
+    guard let column = value.plainColumn, let unit = unitOfColumn[column] else { return distinctCount(of: value) }
+    if units[unit].relation.hasOneValue(in: column) { return 1 }
+    // ANALYZE counts no distinct documents or arrays, and most of them differ.
+    let kind = value.type.kind
+    let isCounted = kind != .jsonb && kind != .tsvector && kind.element == nil
+    return isCounted ? distinctCount(of: value) : max(1, units[unit].storedRows)
   }
 }
 

@@ -664,3 +664,30 @@ Index Scan using posts_pkey on posts (actual rows=1 loops=1)
                 Tablets: 1 of 1
 EXPLAIN
 
+# A loop over documents cannot count on runs that repeat, so the other side leads and uses their index.
+CREATE TABLE papers AS SELECT g AS id, jsonb_build_object('boss', g % 2000) AS facts FROM generate_series(1, 6000) g;
+----
+SELECT 6000
+
+CREATE INDEX ON papers USING gin (facts);
+----
+CREATE INDEX
+
+ANALYZE papers;
+----
+ANALYZE
+
+EXPLAIN (COSTS OFF) SELECT p.id FROM people JOIN papers p ON facts @> jsonb_build_object('boss', boss) WHERE people.id < 800;
+----
+QUERY PLAN:text
+Nested Loop
+  ->  Index Scan using people_pkey on people
+        Index Cond: (id < 800)
+        Tablets: 1 of 1
+  ->  Bitmap Heap Scan on papers p
+        Storage Filter: (facts @> jsonb_build_object('boss'::unknown, people.boss))
+        ->  Bitmap Index Scan on papers_facts_idx
+              Index Cond: (facts @> jsonb_build_object('boss'::unknown, people.boss))
+              Tablets: 1 of 1
+EXPLAIN
+
