@@ -41,7 +41,8 @@ extension CatalogPlanner {
     if let owner, !plan.isEmpty {
       // The commit checks the objects. The nodes make the replicas before that.
       try view.checkNewReplicas(of: plan)
-      return .plan(pending(plan, of: owner))
+      let isLoad = if case .truncate(_, let isLoad) = change.unwrapped { isLoad } else { false }
+      return .plan(pending(plan, of: owner, isLoad: isLoad))
     }
     try check(plan)
     return .plan(plan)
@@ -116,7 +117,7 @@ extension CatalogPlanner {
   // MARK: Beside the catalog
 
   /// The same change, for its owner alone. Tablets are made at once, so that rows can be written to them.
-  private func pending(_ plan: Plan, of owner: CatalogChangeRequest.Owner) -> Plan {
+  private func pending(_ plan: Plan, of owner: CatalogChangeRequest.Owner, isLoad: Bool) -> Plan {
     var result = Plan()
     result.skipped = plan.skipped
     var changed: [(id: TableID, table: TableDescriptor?)] = []
@@ -154,7 +155,7 @@ extension CatalogPlanner {
         entry.lastVersion += 1
         state?.version = entry.lastVersion
       }
-      entry.states.append(PendingTable.State(statement: owner.statement, table: state))
+      entry.states.append(PendingTable.State(statement: owner.statement, table: state, isLoad: isLoad))
       result.puts.append(.pending(id, entry))
     }
     return result

@@ -31,7 +31,10 @@ package struct PendingTable: Sendable {
     package var statement: UInt32
     /// Nil where the table was dropped.
     package var table: TableDescriptor?
-    package init(statement: UInt32, table: TableDescriptor?) {
+    /// Whether a bulk load has given the empty table new storage. From cluster version 14 on.
+    package var isLoad: Bool
+    package init(statement: UInt32, table: TableDescriptor?, isLoad: Bool = false) {
+      self.isLoad = isLoad
       self.statement = statement
       self.table = table
     }
@@ -100,7 +103,9 @@ extension ByteWriter {
     writeArray(pending.hiddenIndexes) { $0.writeVarint(UInt64($1.rawValue)) }
     writeArray(pending.states) { writer, state in
       writer.writeVarint(UInt64(state.statement))
-      writer.writeOptional(state.table) { $0.write($1) }
+      // 0 without a table, 1 with one, 2 with one that a load has emptied.
+      writer.write(UInt8(state.table == nil ? 0 : state.isLoad ? 2 : 1))
+      if let table = state.table { writer.write(table) }
     }
     writeArray(pending.formerValues) { writer, former in
       writer.write(former.position)
@@ -116,9 +121,11 @@ extension ByteReader {
     let lastVersion: UInt32 = try readNarrow()
     let hidden = try readArray { reader throws(CodingError) in try reader.readTableID() }
     let states = try readArray { reader throws(CodingError) in
-      PendingTable.State(
-        statement: try reader.readNarrow(),
-        table: try reader.readOptional { reader throws(CodingError) in try reader.readTableDescriptor() })
+      let statement: UInt32 = try reader.readNarrow()
+      let form = try reader.readByte()
+      guard form <= 2 else { throw .malformed(what: "form of a pending state") }
+      return PendingTable.State(
+        statement: statement, table: form == 0 ? nil : try reader.readTableDescriptor(), isLoad: form == 2)
     }
     let former = try readArray { reader throws(CodingError) in
       PendingTable.FormerValue(position: try reader.readSequencePosition(), statement: try reader.readNarrow())

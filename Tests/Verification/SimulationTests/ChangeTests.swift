@@ -49,6 +49,19 @@ struct ChangeTests {
       try slot.changes().filter { $0.hasPrefix("truncate") } == ["truncate p c", "truncate other", "truncate other"])
   }
 
+  @Test("a stream has no TRUNCATE for the partitions that a load finds empty")
+  func partitionedLoad() throws {
+    let slot = try Slot(
+      after: """
+        CREATE TABLE p (k int PRIMARY KEY) PARTITION BY RANGE (k); CREATE SCHEMA hidden;
+        CREATE TABLE low PARTITION OF p FOR VALUES FROM (-9) TO (0); CREATE TABLE hidden.high PARTITION OF p DEFAULT
+        """)
+    try slot.run("INSERT INTO p SELECT generate_series(1, 20)")
+    try slot.run("INSERT INTO p VALUES (-1)")
+    #expect(slot.hasIngested)
+    #expect(try slot.changes() == ["insert -1"])
+  }
+
   @Test("a rule that comes right after a slot takes no history from it, and bars the nodes that it forbids")
   func placement() throws {
     let slot = try Slot(nodes: 4, after: "CREATE TABLE t (k int PRIMARY KEY)")

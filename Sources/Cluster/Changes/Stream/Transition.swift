@@ -58,11 +58,10 @@ final class Transition {
         try await window.add(old: nil, new: row, of: leaf, key: key, at: place)
       }
     }
-    var written: Set<TableID> = []
-    for leaf in emptied where try await addSteps(atFormerKeysOf: leaf, to: window) { written.insert(leaf.object.id) }
-    if written.isEmpty, try await isLoad(of: emptied) { return }
-    try await addTruncations(
-      of: emptied.filter { $0.route?.actions.contains(.truncate) == true }, written: written, to: window)
+    var wasWritten = false
+    for leaf in emptied where try await addSteps(atFormerKeysOf: leaf, to: window) { wasWritten = true }
+    if !wasWritten, try await isLoad(of: emptied) { return }
+    try await addTruncations(of: emptied.filter { $0.route?.actions.contains(.truncate) == true }, to: window)
   }
 
   /// Of a leaf whose keys are new. A load has written its rows before the commit, and without steps.
@@ -98,11 +97,13 @@ final class Transition {
     return isFound
   }
 
-  /// - Parameter written: those that the transaction has written to before it emptied them.
-  private func addTruncations(of emptied: [Leaf], written: Set<TableID>, to window: Window) async throws(SQLError) {
+  private func addTruncations(of emptied: [Leaf], to window: Window) async throws(SQLError) {
     var leaves: [StepPlace: [Leaf]] = [:]
     for leaf in emptied {
-      for place in try await changesOfKeys(of: leaf, withCopies: false) { leaves[place, default: []].append(leaf) }
+      let loads = try await pending(leaf.root.id)?.states.filter(\.isLoad).map(\.statement) ?? []
+      for place in try await changesOfKeys(of: leaf, withCopies: false) where !loads.contains(place.number) {
+        leaves[place, default: []].append(leaf)
+      }
     }
     // A new table may refer to an emptied one, and a consumer can empty these two only together.
     for leaf in after.wanted where !leaves.isEmpty && before.leaves[leaf.object.id] == nil {
@@ -115,10 +116,8 @@ final class Transition {
       // As in PostgreSQL, the consumer of a partitioned table does not hear that some of its partitions were emptied.
       var told = Set(after.wanted.filter { !ids.contains($0.object.id) }.compactMap(\.route?.target.id))
       let tables = together.compactMap(\.table).filter { told.insert($0.id).inserted }
-      // A load empties its table again.
+      // Below cluster version 14, a load that empties its table again has no mark.
       if truncated.isSuperset(of: tables.map(\.id)) { continue }
-      // A load also empties a table without those that refer to it, which a consumer would refuse.
-      if written.isDisjoint(with: ids), isReferenced(together), try await wereEmpty(together) { continue }
       truncated.formUnion(tables.map(\.id))
       try await window.add(truncationOf: tables, at: place)
     }
@@ -195,31 +194,16 @@ final class Transition {
 
   /// A load gives empty tables new keys, as `TRUNCATE` does, and writes its rows before it commits.
   private func isLoad(of emptied: [Leaf]) async throws(SQLError) -> Bool {
-    try await hadRows(in: emptied.map(\.range)) ? try await wereEmpty(emptied) : false
-  }
-
-  /// At their former keys.
-  private func wereEmpty(_ leaves: [Leaf]) async throws(SQLError) -> Bool {
-    try await !hadRows(in: leaves.compactMap { before.leaves[$0.object.id]?.range })
-  }
-
-  /// Right before the commit.
-  private func hadRows(in ranges: [KeyRange]) async throws(SQLError) -> Bool {
-    var found = false
-    try await reader.read(ranges.merged, since: nil, at: time.previous) { _ in
-      found = true
-      return false
+    func hadRows(in ranges: [KeyRange]) async throws(SQLError) -> Bool {
+      var found = false
+      try await reader.read(ranges.merged, since: nil, at: time.previous) { _ in
+        found = true
+        return false
+      }
+      return found
     }
-    return found
-  }
-
-  /// Whether a published table besides these has a foreign key to one of them.
-  private func isReferenced(_ leaves: [Leaf]) -> Bool {
-    let roots = Set(leaves.map(\.root.id))
-    return [before, after].contains { epoch in
-      let referring = Set(roots.flatMap(epoch.catalog.referencing).map(\.id)).subtracting(roots)
-      return epoch.wanted.contains { referring.contains($0.root.id) }
-    }
+    guard try await hadRows(in: emptied.map(\.range)) else { return false }
+    return try await !hadRows(in: emptied.compactMap { before.leaves[$0.object.id]?.range })
   }
 
   // MARK: A copy

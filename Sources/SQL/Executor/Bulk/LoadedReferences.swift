@@ -6,12 +6,6 @@ import Values
 /// Checks one foreign key for the rows of a load. It sorts their values in the order of the referenced keys, and then looks each key
 /// up once.
 final class LoadedReferences {
-  struct Violation {
-    var error: SQLError
-    /// The place of the row in the input.
-    var ordinal: Int
-  }
-
   /// The values of some columns, with the first row that has them.
   private typealias Reference = (values: [UInt8], ordinal: Int)
 
@@ -64,8 +58,8 @@ final class LoadedReferences {
   func firstViolation(
     in transaction: any Transaction, find: (TableRead) async throws(SQLError) -> [Row],
     lockTable: () async throws(SQLError) -> Void
-  ) async throws(SQLError) -> Violation? {
-    var first: Violation?
+  ) async throws(SQLError) -> LoadFailure? {
+    var first: LoadFailure?
     lastValues = []
     while case let references = try await nextReferences(), !references.isEmpty {
       if references.count > Self.lockedRowsMax { try await lockTable() }
@@ -96,18 +90,18 @@ final class LoadedReferences {
 
   private func firstViolation(
     among references: [Reference], in catalog: CatalogSnapshot, find: (TableRead) async throws(SQLError) -> [Row]
-  ) async throws(SQLError) -> Violation? {
+  ) async throws(SQLError) -> LoadFailure? {
     var keys = try ReferencedKeys(of: key, on: table, in: catalog)
     var added: [(row: Row, ordinal: Int)] = []
-    var refused: Violation?
+    var refused: LoadFailure?
     for (values, ordinal) in references.sorted(by: { $0.ordinal < $1.ordinal }) where refused == nil {
       let row = try row(of: values)
-      do { try keys.add(row) } catch { refused = Violation(error: error, ordinal: ordinal) }
+      do { try keys.add(row) } catch { refused = LoadFailure(error: error, ordinal: ordinal) }
       added.append((row, ordinal))
     }
     guard let read = keys.read, let absent = try keys.absent(from: try await find(read)).first else { return refused }
     let ordinal = added.first { $0.row.isIdentical(to: absent) }?.ordinal ?? 0
-    return Violation(error: keys.missing(for: absent), ordinal: ordinal)
+    return LoadFailure(error: keys.missing(for: absent), ordinal: ordinal)
   }
 
   private func row(of values: [UInt8]) throws(SQLError) -> Row {

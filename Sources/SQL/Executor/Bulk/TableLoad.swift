@@ -134,28 +134,38 @@ package final class TableLoad: Sendable {
       guard try await isEmpty() else { return try await insert(into: try current(table.id)) }
     }
     _ = try await transaction.change(.truncate([table.id], isLoad: mayBeReferenced), deadline: executor.deadline)
-    try await ingest(sorters.rows, located: located)
-    for index in table.indexes {
-      if let writer = sorters.takeEntries(of: index) {
-        try await ingest(writer, located: located)
-      } else {
-        try await fill(index)
-      }
-    }
-    var violations: [LoadedReferences.Violation] = []
+    if let failure = try await ingestAll() { throw located(failure.error, failure.ordinal) }
+    var violations: [LoadFailure] = []
     for references in sorters.references {
       if let violation = try await check(references) { violations.append(violation) }
     }
     if let first = violations.min(by: { $0.ordinal < $1.ordinal }) { throw first.error }
   }
 
-  /// Writes the rows of the table, or the entries of an index, into their new storage.
-  private func ingest(_ writer: BulkWriter, located: (SQLError, _ ordinal: Int) -> SQLError) async throws(SQLError) {
+  /// Writes the rows and the index entries into their new storage.
+  /// - Returns: the failure of the first row that is a duplicate, or has no entry.
+  private func ingestAll() async throws(SQLError) -> LoadFailure? {
+    var failures = [try await ingest(sorters.rows)].compactMap(\.self)
+    for index in table.indexes {
+      let hasFailed = !failures.isEmpty || sorters.failure != nil
+      if hasFailed, !index.isUnique { continue }
+      if let writer = try await sorters.takeEntries(of: index, on: try current(table.id)) {
+        if let duplicate = try await ingest(writer) { failures.append(duplicate) }
+      } else if !hasFailed {
+        try await fill(index)
+      }
+    }
+    return (failures + [sorters.failure].compactMap(\.self)).min { $0.ordinal < $1.ordinal }
+  }
+
+  /// - Returns: the first duplicate.
+  private func ingest(_ writer: BulkWriter) async throws(SQLError) -> LoadFailure? {
     let target = try current(writer.codec.table.id)
     guard let duplicate = try await writer.ingestDistinct(into: target, by: ingester, deadline: executor.deadline)
-    else { return }
+    else { return nil }
     let error = violation(by: duplicate.row, of: writer)
-    throw duplicate.ordinal.map { located(error, $0) } ?? error
+    guard let ordinal = duplicate.ordinal else { throw error }
+    return LoadFailure(error: error, ordinal: ordinal)
   }
 
   private func violation(by duplicate: Row, of writer: BulkWriter) -> SQLError {
@@ -195,7 +205,7 @@ package final class TableLoad: Sendable {
     try await fill.run { entries throws(SQLError) in throw violation(by: entries[0], of: fill.writer) }
   }
 
-  private func check(_ references: LoadedReferences) async throws(SQLError) -> LoadedReferences.Violation? {
+  private func check(_ references: LoadedReferences) async throws(SQLError) -> LoadFailure? {
     let referenced = references.key.referencedTable
     return try await references.firstViolation(in: transaction) { read throws(SQLError) in
       transaction.beginStatement()
