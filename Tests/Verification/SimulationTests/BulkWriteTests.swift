@@ -198,6 +198,19 @@ struct BulkWriteTests {
     try expectEntriesOfAllRows()
   }
 
+  @Test(
+    "report the first row of a load that an index refuses",
+    arguments: [([5, 20, 30], "c_pkey"), ([20, 5, 30], "c_u_key"), ([20, 30, 5], nil)] as [([Int], String?)])
+  func firstRefusedRow(rows: [Int], constraint: String?) throws {
+    try run("CREATE TABLE c (k int PRIMARY KEY, u int UNIQUE, v int); CREATE INDEX ON c ((1 / v))")
+    let key = "CASE g WHEN \(rows[0]) THEN 1 ELSE g END"
+    let unique = "CASE g WHEN \(rows[1]) THEN 1 WHEN 2 THEN NULL ELSE g END"
+    let error = #expect(throws: SQLError.self) {
+      try run("INSERT INTO c SELECT \(key), \(unique), g - \(rows[2]) FROM generate_series(1, 40) g")
+    }
+    #expect(error?.state == (constraint == nil ? .divisionByZero : .uniqueViolation) && error?.constraint == constraint)
+  }
+
   @Test("name the first row of a load that lacks its key", arguments: [(3, 30), (30, 3)])
   func firstAbsentKey(rowOfV: Int, rowOfW: Int) throws {
     try run(Self.load)
@@ -207,6 +220,25 @@ struct BulkWriteTests {
       try run("INSERT INTO c SELECT -g, \(values) FROM generate_series(1, 40) g")
     }
     #expect(error?.detail == #"Key (\#(rowOfV == 3 ? "v" : "w"))=(197) is not present in table "b"."#)
+  }
+
+  @Test("delete no row that takes a key while a delete through an index waits")
+  func replacedRow() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 5) { $0 = TabletSettings() }
+    let holder = try OpenSession(on: 1, of: cluster)
+    let other = try OpenSession(on: 2, of: cluster)
+    let deleter = try OpenSession(on: 3, of: cluster)
+    try other.run("CREATE TABLE w (k int8 PRIMARY KEY, v int); CREATE INDEX ON w (v)")
+    try other.run("INSERT INTO w SELECT g, g FROM generate_series(1, 5010) g")
+    try holder.run("BEGIN; SELECT FROM w WHERE k = 1 FOR UPDATE")
+    let deleted = try deleter.start("SET enable_seqscan = off; DELETE FROM w WHERE v BETWEEN 0 AND 9000")
+    cluster.advance(seconds: 2)
+    try other.run("DELETE FROM w WHERE k = 5005")
+    try other.run("INSERT INTO w VALUES (5005, 5005)")
+    try holder.run("COMMIT")
+    _ = try deleted()
+    let left = try other.run("SELECT k FROM w")
+    #expect(left == "5005")
   }
 
   @Test("keep a row that comes at any moment of a load")

@@ -55,6 +55,11 @@ struct TabletStatement: Sendable {
       readTime = try await transaction.readTime(of: selections(of: reading, of: table, in: transaction.catalog))
       if let readTime { transaction.hasRead(at: readTime) }
     }
+    // A later piece could not tell its rows from those that have come while an earlier one waited.
+    if readTime == nil, parts.contains(where: { $0.payload.followsRows(beyond: changedKeysMax) }) {
+      let keys = selections(of: parts, of: table, in: transaction.catalog).compactMap(\.hull)
+      readTime = try await transaction.gateway.snapshotTime(of: keys)
+    }
     return try await run(
       parts, of: table, in: transaction, searches: searches, at: readTime, isolation, early: early, deadline: deadline)
   }
@@ -301,6 +306,14 @@ extension MutateRequest.Payload {
     case .rows(let mutation): mutation.selection
     case .documents, .entries, .run: nil
     }
+  }
+
+  /// Whether it follows more than so many rows, which it names by their keys.
+  fileprivate func followsRows(beyond count: Int) -> Bool {
+    guard case .rows(let mutation) = self, mutation.followsRows, case .points(let keys)? = selection else {
+      return false
+    }
+    return keys.count > count
   }
 
   /// A change of rows that are named by their keys, in one or more pieces.
