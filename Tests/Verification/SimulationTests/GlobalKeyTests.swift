@@ -52,6 +52,11 @@ struct GlobalKeyTests {
     for sql in [
       "SELECT id + n FROM accounts WHERE lower(email) = 'ann'", "SELECT id FROM accounts WHERE id = 1 FOR UPDATE",
       "SELECT count(*) FROM accounts a JOIN accounts b ON b.region = a.region AND b.n = a.n WHERE a.id = 1",
+      "SELECT count(*) FROM accounts b JOIN accounts a ON b.region = a.region AND b.n = a.n WHERE a.id = 1",
+      "SELECT count(*) FROM accounts c JOIN accounts b USING (region) JOIN accounts a USING (region) WHERE a.id = 1",
+      "SELECT id FROM accounts b WHERE EXISTS (SELECT FROM accounts a WHERE a.region = b.region AND a.id = 1)",
+      "SELECT id FROM accounts WHERE (n, region) IN (SELECT n, region FROM accounts WHERE lower(email) = 'ann')",
+      "UPDATE accounts b SET n = 0 FROM accounts a WHERE a.region = b.region AND a.id = 1 RETURNING b.id",
       "UPDATE accounts SET n = 1 WHERE id = 1 RETURNING n",
       "UPDATE accounts SET email = 'ANN' WHERE lower(email) = 'ann' RETURNING id",
       "INSERT INTO accounts VALUES (9, 'eu', 'ann') ON CONFLICT (lower(email)) DO UPDATE SET n = 2 RETURNING id",

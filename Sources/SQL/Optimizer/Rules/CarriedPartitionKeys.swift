@@ -3,7 +3,7 @@ import Plan
 import Schema
 import Values
 
-/// Gives a scan of a partitioned table the fixed value that its partition key gets through a subquery or a chain of outer joins. The
+/// Gives a scan of a partitioned table the fixed value that its partition key gets through a subquery or a chain of joins. The
 /// statement then knows its partitions before it runs, and its snapshot asks no other tablets.
 ///
 /// ```
@@ -18,23 +18,32 @@ struct CarriedPartitionKeys {
     case .scan(let scan) where !outer.isEmpty:
       return adding(scan.conditions.compactMap { carried(by: $0, from: outer) }, to: relation)
     case .join(let join):
-      let left = apply(to: relation.inputs[0], outer: outer)
+      var left = apply(to: relation.inputs[0], outer: outer)
       var inner = outer
       for own in join.parameters {
         if case .column(let id, _) = own.value { inner[own.parameter] = left.equality(unlessNull: id) }
       }
-      let right = apply(to: relation.inputs[1], outer: inner)
+      var right = apply(to: relation.inputs[1], outer: inner)
       if case .full = join.type { return relation.over([left, right]) }
-      guard case .scan(let scan) = right.operation, scan.table.partitioning != nil else {
-        return relation.over([left, right])
+      right = carrying(from: left, to: right, join.conditions)
+      if join.dropsRowsWithoutPartner, join.parameters.isEmpty {
+        left = carrying(from: right, to: left, join.conditions)
       }
-      let pairs = join.conditions.compactMap(\.equalColumns).flatMap { [($0, $1), ($1, $0)] }
-      let implied = pairs.filter { right.ids.contains($1) && right.fixedColumns[$1] == nil }.compactMap { from, to in
-        left.equality(unlessNull: from)?.mapColumns { _ in to }
-      }
-      return relation.over([left, adding(implied, to: right)])
+      return relation.over([left, right])
     default: return relation.over(relation.inputs.map { apply(to: $0, outer: outer) })
     }
+  }
+
+  /// Gives one side of a join the values that the other side has for its partition keys.
+  private func carrying(from source: Relation, to target: Relation, _ conditions: [Expression]) -> Relation {
+    guard target.contains(where: { if case .scan(let scan) = $0 { scan.table.partitioning != nil } else { false } })
+    else { return target }
+    let pairs = conditions.compactMap(\.equalColumns).flatMap { [($0, $1), ($1, $0)] }
+    let implied = pairs.filter { target.ids.contains($1) && target.fixedColumns[$1] == nil }.compactMap { from, to in
+      source.equality(unlessNull: from)?.mapColumns { _ in to }
+    }
+    let limited = adding(implied, to: target)
+    return limited === target ? target : apply(to: limited)
   }
 
   /// What follows from `column = parameter`.
@@ -48,14 +57,35 @@ struct CarriedPartitionKeys {
     return joining.equalColumns == nil ? nil : equality.mapColumns { _ in column }
   }
 
-  /// They come first, since `PartitionPruning` takes the first equality of a column.
+  /// Brings equalities to the scans whose partition keys they fix. They come first there, since `PartitionPruning` takes the first
+  /// equality of a column.
   private func adding(_ equalities: [Expression], to relation: Relation) -> Relation {
-    guard case .scan(var scan) = relation.operation, scan.table.partitioning != nil else { return relation }
+    if equalities.isEmpty { return relation }
+    switch relation.operation {
+    case .scan(let scan): return scan.table.partitioning == nil ? relation : adding(equalities, to: scan) ?? relation
+    case .filter, .compute, .barrier:
+      return relation.isVolatile ? relation : relation.over(adding(equalities, to: relation.input))
+    case .join(let join):
+      if case .full = join.type { return relation }
+      if relation.isVolatile { return relation }
+      let right = join.type.isInner ? adding(equalities, to: relation.inputs[1]) : relation.inputs[1]
+      return relation.over([adding(equalities, to: relation.inputs[0]), right])
+    default: return relation
+    }
+  }
+
+  /// Nil where none is new, and of a partition key.
+  private func adding(_ equalities: [Expression], to given: Relation.Scan) -> Relation? {
+    var scan = given
     let keys = Set(catalog.allPartitionKeyPositions(of: scan.table).map { $0 + scan.firstID })
     let new = equalities.filter { $0.reads(only: keys) && !scan.conditions.contains(where: $0.isSame) }
     scan.conditions = new + scan.conditions
-    return new.isEmpty ? relation : Relation(.scan(scan))
+    return new.isEmpty ? nil : Relation(.scan(scan))
   }
+}
+
+extension Relation.Join {
+  fileprivate var dropsRowsWithoutPartner: Bool { if case .semi = type { true } else { type.isInner } }
 }
 
 extension Relation {
