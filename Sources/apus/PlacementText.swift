@@ -82,10 +82,11 @@ struct PlacementText {
 
         """
     }
-    if outage.effects.isEmpty { return "\(start), all tables and sequences serve.\n" }
+    let effects = outage.effects + outage.effectsOnDatabases
+    if effects.isEmpty { return "\(start), all tables and sequences serve.\n" }
     return "\(start), the catalog, all sequences and all tables but these serve:\n\n"
       + StatusText.table(
-        ["table", "what stops", "through"], outage.effects.map { [$0.table, $0.extent.rawValue, $0.reason] })
+        ["table", "what stops", "through"], effects.map { [$0.table, $0.extent.rawValue, $0.reason] })
   }
 
   func text(of audit: PlacementAudit) -> String {

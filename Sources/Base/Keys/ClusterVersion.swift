@@ -113,6 +113,8 @@ package enum ClusterVersion {
   package static let errorCauses: UInt32 = 14
   /// From here on a bulk load may give new storage to a table that foreign keys refer to.
   package static let referencedLoads: UInt32 = 14
+  /// From here on a node that stops asks the leaders of global tables to end its read leases.
+  package static let returnedLeases: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

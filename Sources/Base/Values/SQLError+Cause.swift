@@ -31,6 +31,8 @@ extension SQLError {
     case uncoveredTime = 18
     /// A cluster lacks the versions since a failover, which a rewind needs.
     case lacksHistory = 19
+    /// The statement needs a region that does not answer. Another node would do no better.
+    case lostRegion = 20
   }
 
   package func with(_ cause: Cause?) -> SQLError {

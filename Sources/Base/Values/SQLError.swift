@@ -101,6 +101,7 @@ public struct SQLError: Error, Hashable, Sendable {
   package var isRaised: Bool { cause == .raised }
   /// Operator intervention and the end of a transaction's time: PostgreSQL sends these as FATAL.
   package var hasFatalState: Bool { [.adminShutdown, "57P02", .cannotConnectNow, "25P03", "25P04"].contains(state) }
+  package var endsConnection: Bool { hasFatalState && !isRaised && cause != .lostRegion }
 }
 
 extension SQLError: CustomStringConvertible {

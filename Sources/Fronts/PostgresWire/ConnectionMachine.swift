@@ -277,7 +277,7 @@ extension ConnectionMachine {
   }
 
   package mutating func failed(_ error: SQLError, effects: inout [Effect]) {
-    if error.hasFatalState, !error.isRaised { return ended(error, effects: &effects) }
+    if error.endsConnection { return ended(error, effects: &effects) }
     switch phase {
     case .simpleQuery, .ready, .copyIn(during: .simpleQuery), .copyOut(during: .simpleQuery), .copyBoth:
       phase = .ready

@@ -14,7 +14,19 @@ extension Gateway {
     let others = await askOthers(.openTransactions) { reader throws(CodingError) in
       try reader.readArray(minimumSize: 20) { reader throws(CodingError) in try TransactionActivity(from: &reader) }
     }
-    return (ownTransactions() + others.joined()).sorted { $0.id < $1.id }
+    let all = await ownAndStrandedTransactions() + others.joined()
+    // Its gateway knows most of a transaction. Without that, each leader knows of its own tablet.
+    return Dictionary(grouping: all, by: \.id).sorted { $0.key < $1.key }.map { _, reports in
+      if let own = reports.first(where: { $0.processID != nil }) { return own }
+      var joined = reports[0]
+      joined.touched = reports.flatMap(\.touched).sorted { $0.tablet < $1.tablet }
+      return joined
+    }
+  }
+
+  func ownAndStrandedTransactions() async -> [TransactionActivity] {
+    let wall = router.runtime.clock.wallMicroseconds()
+    return ownTransactions() + (await router.tablets.strandedTransactions()).map { $0.activity(wallMicroseconds: wall) }
   }
 
   package func ownTransactions() -> [TransactionActivity] {

@@ -103,7 +103,7 @@ extension Gateway {
     }
     transport.handle(NodeService.openTransactions.rawValue, on: loop) { _, _, _ in
       var writer = ByteWriter()
-      writer.writeArray(self.ownTransactions()) { $1.write(to: &$0) }
+      writer.writeArray(await self.ownAndStrandedTransactions()) { $1.write(to: &$0) }
       return writer.bytes
     }
     transport.handle(NodeService.historyHolds.rawValue, on: loop) { _, _, _ in self.encodedHolds() }
@@ -165,6 +165,10 @@ extension Gateway {
           return nil
         }
         return answer
+      },
+      loss: { tablet, waited in
+        let lost = self.router.lostRegions(askedSince: self.router.now - waited)
+        return self.catalog.tablets[tablet].flatMap { lost.loss(of: $0, waited: waited) }
       })
   }
 }

@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import Tablet
 import Transport
 import Values
 
@@ -22,17 +23,21 @@ struct LostRegions {
   /// `region aws.us-east-1 does not answer`; nil where none is lost.
   var text: String? { Self.text(of: nodes) }
 
+  var isEmpty: Bool { nodes.isEmpty }
+
   /// Nil where the tablet has a majority of its voters elsewhere.
   /// - Parameter waited: the nanoseconds since the request began. A single node may only be restarting, and gets more time.
-  func error(for tablet: TabletDescriptor, waited: UInt64) -> SQLError? {
-    guard nodes.count > 1 || waited >= Self.restartNanoseconds else { return nil }
+  func loss(of tablet: TabletDescriptor, waited: UInt64 = 0) -> RegionLoss? {
     let voters = tablet.replicas.filter(\.isVoter).map(\.node)
     let lost = nodes.filter { voters.contains($0.id) }
     guard 2 * lost.count >= voters.count, let text = Self.text(of: lost) else { return nil }
-    return SQLError(
-      .cannotConnectNow, "the data is not available now: \(text)",
-      detail: "Tablet \(tablet.id.rawValue) has no majority elsewhere. Nothing was changed.",
-      hint: "\"apus status\" lists the tables that have stopped.")
+    return RegionLoss(text, failsStatements: nodes.count > 1 || waited >= Self.restartNanoseconds)
+  }
+
+  /// For a request to the tablet; nil where it should go on waiting.
+  func error(for tablet: TabletDescriptor, waited: UInt64) -> SQLError? {
+    guard let loss = loss(of: tablet, waited: waited), loss.failsStatements else { return nil }
+    return loss.error(detail: "Tablet \(tablet.id.rawValue) has no majority elsewhere.")
   }
 
   private static func text(of nodes: [NodeDescriptor]) -> String? {

@@ -6,7 +6,7 @@ import Values
 
 /// Decides whether a gateway takes a snapshot within its region ("Snapshots" on the module's page).
 final class RegionalSnapshots: Sendable {
-  private let known = Mutex<(catalog: CatalogSnapshot?, keys: [KeyRange])>((nil, []))
+  private let known = Mutex<(catalog: CatalogSnapshot?, keys: [KeyRange]?)>((nil, nil))
   /// By the keys of a first statement: until when it gets a snapshot of all regions, so that a retry cannot miss again.
   private let misses = Mutex<[[KeyRange]: UInt64]>([:])
 
@@ -17,8 +17,7 @@ final class RegionalSnapshots: Sendable {
   /// The keys whose leaders are to be asked; nil where the clocks of all regions are.
   func scope(for reach: () -> SnapshotReach, of transaction: GatewayTransaction) -> (SnapshotReach, [KeyRange])? {
     let catalog = transaction.gateway.catalog
-    let home = homeKeys(of: transaction, in: catalog)
-    guard !home.isEmpty else { return nil }
+    guard let home = homeKeys(of: transaction, in: catalog), !home.isEmpty else { return nil }
     let reach = reach()
     let scope: [KeyRange]
     switch reach {
@@ -30,7 +29,25 @@ final class RegionalSnapshots: Sendable {
       else { return nil }
       scope = home
     }
-    return Set(scope.flatMap(catalog.map.parts(of:)).map(\.tablet)).count <= Self.tabletsMax ? (reach, scope) : nil
+    return isSmall(scope, in: catalog) ? (reach, scope) : nil
+  }
+
+  /// While a lost region has stopped tablets: the keys of all others. Nil at any other time.
+  func survivingKeys(for transaction: GatewayTransaction) -> [KeyRange]? {
+    let catalog = transaction.gateway.catalog
+    guard homeKeys(of: transaction, in: catalog) != nil,
+      case let lost = transaction.router.lostRegions(askedSince: transaction.router.now), !lost.isEmpty
+    else { return nil }
+    let parts = catalog.map.parts(of: .everything).filter { $0.tablet != .catalog }
+    let surviving = parts.filter { part in
+      catalog.isGlobal(part.tablet) || catalog.tablets[part.tablet].flatMap { lost.loss(of: $0) } == nil
+    }
+    let scope = surviving.map(\.range).merged
+    return surviving.count < parts.count && isSmall(scope, in: catalog) ? scope : nil
+  }
+
+  private func isSmall(_ scope: [KeyRange], in catalog: CatalogSnapshot) -> Bool {
+    Set(scope.flatMap(catalog.map.parts(of:)).map(\.tablet)).count <= Self.tabletsMax
   }
 
   func noteMiss(after firstKeys: [KeyRange], now: UInt64) {
@@ -40,11 +57,11 @@ final class RegionalSnapshots: Sendable {
     }
   }
 
-  /// Empty in a cluster of one region.
-  private func homeKeys(of transaction: GatewayTransaction, in catalog: CatalogSnapshot) -> [KeyRange] {
-    if let keys = known.withLock({ $0.catalog === catalog ? $0.keys : nil }) { return keys }
+  /// Nil in a cluster of one region.
+  private func homeKeys(of transaction: GatewayTransaction, in catalog: CatalogSnapshot) -> [KeyRange]? {
+    if case let last = known.withLock({ $0 }), last.catalog === catalog { return last.keys }
     let isAlone = catalog.nodes.keys.allSatisfy { catalog.isInRegion(of: transaction.router.node, $0) }
-    let keys = isAlone ? [] : transaction.homeKeys
+    let keys = isAlone ? nil : transaction.homeKeys
     known.withLock { $0 = (catalog, keys) }
     return keys
   }

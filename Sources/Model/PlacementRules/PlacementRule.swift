@@ -43,6 +43,12 @@ package struct PlacementRule: Hashable, Sendable {
         .allSatisfy { $0.region == place.region && ($0.cloud ?? place.cloud) == place.cloud }
   }
 
+  /// Whether all replicas, also those that never vote, are in the region of a place.
+  package func stays(inRegionOf place: Place) -> Bool {
+    !blocks.isEmpty && readers == nil
+      && blocks.allSatisfy { $0.region == place.region && ($0.cloud ?? place.cloud) == place.cloud }
+  }
+
   /// How much a leader is wanted at a place: 1 most. Places without a preference come last.
   package func leaderPreference(at place: Place) -> Int {
     blocks.filter { $0.matches(place) }.compactMap(\.leaderPreference).min() ?? .max

@@ -49,10 +49,15 @@ package struct TablespaceDescriptor: Sendable, Hashable {
 
   /// Options for `pg_reference`: every node without a voter has a read replica.
   /// - Parameter given: those of another tablespace. Without any, there are up to three voters.
-  package static func referenceOptions(votersLike given: [TablespaceOption], nodeCount: Int) -> [TablespaceOption] {
+  /// - Parameter regionCount: from three on, the voters survive the loss of a region, whatever `given` says of replicas.
+  package static func referenceOptions(votersLike given: [TablespaceOption], nodeCount: Int, regionCount: Int = 1)
+    -> [TablespaceOption]
+  {
     let readers = "read_replica_placement"
     var options = given.filter { $0.name != readers }
-    if options.isEmpty {
+    if regionCount >= 3 {
+      options = [TablespaceOption(name: "survive", value: "region")] + options.filter { $0.name == backupOption }
+    } else if options.isEmpty {
       let count = PlacementRule.anywhere(replicationFactor: 3, nodeCount: nodeCount).replicaCount
       options = [TablespaceOption(name: "replica_placement", value: "{\"num_replicas\": \(count)}")]
     }

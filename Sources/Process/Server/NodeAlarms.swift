@@ -61,6 +61,9 @@ struct NodeAlarms: Sendable {
     var alarms: [String] = []
     if node.tablets.isDiskStalled { alarms.append("the disk has stalled: \(stall)") }
     if await node.tablets.isDiskFull { alarms.append("the disk is full") }
+    alarms += await node.tablets.strandedTransactions().map {
+      "rows of \($0.names) cannot be used, as transaction \($0.id) was committing them and \($0.loss.text)"
+    }
     alarms += await node.standbyAlarms()
     if let problem = node.encryptionStatus.problem { alarms.append("files do not get their new key: \(problem)") }
     if let other = node.nodeOfFormerCluster {

@@ -160,6 +160,8 @@ package struct StatusDocument: Codable, Sendable {
   /// Of dropped and emptied relations, kept for the history window where their rules allow them.
   package var droppedTablets: [UInt64]?
   package var exposedValues: [ExposedValue]?
+  /// By the name of each database that has a tablespace of its own.
+  package var databaseTablespaces: [String: String]?
 
   package init(cluster: ClusterStatus, catalog: CatalogSnapshot, node: NodeID, replicationFactor: Int) {
     self.node = node.rawValue
@@ -184,6 +186,8 @@ package struct StatusDocument: Codable, Sendable {
     func name(of tablespace: TableID?) -> String {
       tablespace.flatMap { catalog.tablespaces[$0]?.name } ?? TablespaceDescriptor.clusterName
     }
+    let placed = catalog.tables.values.filter { $0.database != nil && $0.tablespace != TablespaceDescriptor.clusterID }
+    databaseTablespaces = Dictionary(placed.map { ($0.name, name(of: $0.tablespace)) }) { first, _ in first }
     let bytes = Dictionary(
       cluster.tablets.map { ($0.tablet.id, $0.sizeBytes) }, uniquingKeysWith: { first, _ in first })
     tables = catalog.tables.values.filter { $0.isStored || $0.partition != nil }.sorted { $0.id < $1.id }.map { table in

@@ -28,7 +28,7 @@ extension Definer {
     do {
       table = try TableBuilder.build(syntax, context: context)
     } catch { throw error.located(in: sourceText) }
-    table.tablespace = try tablespace(named: syntax.tablespace)
+    table.tablespace = try tablespace(named: syntax.tablespace, for: syntax.relation)
     if context.catalog.relation(schema: table.name.schema, name: table.name.name) != nil {
       let existing = "relation \"\(table.name.name)\" already exists"
       guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }

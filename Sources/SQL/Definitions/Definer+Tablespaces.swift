@@ -4,6 +4,7 @@ import MVCC
 import Operations
 import Schema
 import SessionState
+import Syntax
 import Values
 
 extension Definer {
@@ -75,6 +76,17 @@ extension Definer {
   package func tablespace(named given: String?) throws(SQLError) -> TableID {
     let name = if let given { given } else { try settings.value("default_tablespace") }
     return name.isEmpty ? databaseTablespace : try catalog.tablespaceID(named: name)
+  }
+
+  /// The same for a table. A temporary one goes to its session's region, if a tablespace lies there.
+  func tablespace(named given: String?, for table: RelationSyntax) throws(SQLError) -> TableID {
+    let usual = try tablespace(named: given)
+    guard given == nil, usual == databaseTablespace, bindingContext().isTemporary(new: table),
+      let node = catalog.nodes[ProcessID.node(of: facts.processID)],
+      catalog.nodes.values.contains(where: { $0.regionName != node.regionName })
+    else { return usual }
+    let near = catalog.tablespaces.values.filter { $0.rule.stays(inRegionOf: node.place) }.map(\.id)
+    return near.contains(usual) ? usual : near.min() ?? usual
   }
 }
 

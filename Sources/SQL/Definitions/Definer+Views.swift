@@ -156,7 +156,8 @@ extension Definer {
       let key = TableBuilder.rowIDKey(name: "\(syntax.relation.name)_pkey", of: &columns, isSpread: false)
       table = NewTable(
         name: TableName(schema: schema, name: syntax.relation.name), columns: columns, primaryKey: key, checks: [],
-        sequences: [], sharding: .range(splits: []), tablespace: try tablespace(named: syntax.tablespace))
+        sequences: [], sharding: .range(splits: []),
+        tablespace: try tablespace(named: syntax.tablespace, for: syntax.relation))
       if syntax.isMaterializedView { view = try materializedView(syntax.query, names, context.catalog) }
     } catch { throw error.located(in: sourceText) }
     try await changes.change(.createTable(table, ifNotExists: false))

@@ -58,8 +58,25 @@ struct OutageTests {
     func extents() -> [Outage.Effect.Extent] { Outage(of: [4, 5, 6], in: status).effects.map(\.extent) }
     #expect(extents() == [.removals, .references, .onlyWrites, .writes])
     status.tables[1].links?[0].isByProxy = true
-    #expect(extents() == [.removals, .onlyWrites, .writes])
+    #expect(extents() == [.removals, .loads, .onlyWrites, .writes])
     #expect(ClusterDocument(status).alarms[0].text.contains("Only reads go on: public.kinds."))
+  }
+
+  @Test("The forecast names ANALYZE, advisory locks and temporary tables")
+  func besideRows() throws {
+    var status = try status()
+    func effects() -> [String] {
+      let outage = Outage(of: [4, 5, 6], in: status)
+      return (outage.effects.filter { $0.extent == .statistics } + outage.effectsOnDatabases).map {
+        "\($0.table) \($0.extent)"
+      }
+    }
+    #expect(effects() == [])
+    for place in [0, 4] { status.tables[place].partitionOf = 7 }
+    status.databaseTablespaces = ["far": "us", "near": "eu"]
+    #expect(effects() == ["public.sites statistics", "database far advisoryLocks"])
+    status.tablespaces.removeFirst()
+    #expect(effects().last == "database far temporaryTables")
   }
 
   @Test("An outage has one alarm")

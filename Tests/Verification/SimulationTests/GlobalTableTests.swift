@@ -115,6 +115,18 @@ struct GlobalTableTests {
     #expect(try reader.run(Self.price) == "12" && scene.trips(of: Self.price, on: holder) == 0)
   }
 
+  @Test("is written without a wait after a planned stop", arguments: [false, true])
+  func plannedStop(isOfLeader: Bool) throws {
+    let scene = try Scene()
+    let stopped = isOfLeader ? scene.leader : scene.third
+    try scene.cluster.run(on: stopped) { core in for host in core.tablets.hosts { await host.handOverAll() } }
+    scene.cluster.crash(stopped)
+    let session = try scene.session(on: scene.near)
+    try session.run("UPDATE prices SET v = 11 WHERE id = 1")
+    #expect(try session.run(Self.price) == "11")
+    #expect(scene.cluster.world.faults.probeCount("a leader revokes the read lease of a silent node") == 0)
+  }
+
   @Test("loses no row that an open transaction refers to, also across a split")
   func keepsReferences() throws {
     let scene = try Scene()

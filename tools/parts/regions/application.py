@@ -127,7 +127,7 @@ SIGN_UP = {"accounts_{r}": Use.INSERT}
 
 READ_PRICE = Statement("read a price", f"SELECT cents FROM prices WHERE item = {ACCOUNTS}", PRICES)
 RAISE_PRICE = Statement(
-    "raise a price", f"UPDATE prices SET cents = cents + 1 WHERE item = {ACCOUNTS} RETURNING cents", {"prices": Use.UPDATE}, 2
+    "raise a price", f"UPDATE prices SET cents = cents + 1 WHERE item = {ACCOUNTS} RETURNING cents", {"prices": Use.UPDATE}, 3
 )
 
 STATEMENTS = [
@@ -194,7 +194,7 @@ STATEMENTS = [
     Statement("sign up", "INSERT INTO accounts VALUES ('{r}', {n}, '{n}@{planted}')", SIGN_UP, 2, "SELECT id FROM accounts"),
     Statement("change an email", f"UPDATE accounts SET email = '{{n}}@{{planted}}' WHERE {OWN}", SIGN_UP, 2),
     RAISE_PRICE,
-    Statement("add a price", "INSERT INTO prices VALUES ({n}, 1)", {"prices": Use.INSERT}, 2, "SELECT item FROM prices"),
+    Statement("add a price", "INSERT INTO prices VALUES ({n}, 1)", {"prices": Use.INSERT}, 3, "SELECT item FROM prices"),
     Statement(
         "withdraw a price",
         "INSERT INTO prices VALUES ({n}, 1); DELETE FROM prices WHERE item = {n}",

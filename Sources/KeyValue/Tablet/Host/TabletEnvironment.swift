@@ -317,6 +317,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case readLease = 90
   /// A leader tells a holder of a read lease which keys it writes.
   case writeNotice = 91
+  /// A node that stops asks a leader to end its read lease.
+  case returnReadLease = 92
   /// Whether a replica has made one of a new tablet.
   case hasForked = 28
   /// Whether a gateway still has a transaction whose locks are kept.

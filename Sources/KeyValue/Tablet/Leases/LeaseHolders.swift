@@ -66,6 +66,22 @@ final class LeaseHolders {
     return holders[node]?.firstEnd == nil ? notice : nil
   }
 
+  /// Ends a lease by the next notice. A request that comes late costs a restarted node its new lease, and nothing else.
+  func dismiss(_ node: NodeID) {
+    guard let holder = holders[node], holder.firstEnd == nil else { return }
+    renewNotice()
+    holders[node]?.firstEnd = notice.stamp.number
+    leader.turns.mark(leader.tablet)
+  }
+
+  /// Whether this leader or a later one may still take the node for a holder.
+  func mayAwait(_ node: NodeID) -> Bool {
+    if holders[node] != nil || hasOutdatedRoll { return true }
+    return (leader.inFlight.flatMap(\.operations) + leader.queue).contains { operation in
+      if case .step(let step) = operation, case .roll = step.kind { true } else { false }
+    }
+  }
+
   func confirmed(_ stamp: WriteNotice.Stamp, by node: NodeID) {
     guard stamp.term == notice.stamp.term, var holder = holders[node], stamp.number > holder.confirmed else { return }
     if stamp.number >= holder.firstEnd ?? .max { return remove(node) }

@@ -56,7 +56,7 @@ extension TabletHost {
   /// Asks for the leases that the replicas of global tables lack.
   func acquireReadLeases(among tablets: [TabletID]) {
     let catalog = environment.catalog.current
-    guard catalog.globalTablespace != nil else { return }
+    guard catalog.globalTablespace != nil, !isLeaving else { return }
     for id in tablets where catalog.isGlobal(id) {
       guard let replica = replicas[id], !replica.readLease.isAsking, !replica.holdsReadLease else { continue }
       loop.spawn { await self.acquireReadLease(of: id) }
@@ -84,6 +84,21 @@ extension TabletHost {
     replica.readLease.granted(with: notice, epoch: epoch, applied: replica.raft.appliedIndex)
   }
 
+  /// Has the leaders end this node's leases, so that no write waits for it once it has stopped.
+  func returnReadLeases() async {
+    let catalog = environment.catalog.current
+    guard catalog.clusterVersion >= ClusterVersion.returnedLeases else { return }
+    let leaders = replicas.keys.filter(catalog.isGlobal).sorted().compactMap { id in
+      replicas[id]?.leaderNode.map { (tablet: id, node: $0) }
+    }
+    _ = await leaders.mapConcurrently { [environment] tablet, node in
+      if node == environment.node { return await self.endReadLease(of: tablet, at: node) }
+      var writer = ByteWriter()
+      writer.writeVarint(tablet.rawValue)
+      _ = try? await environment.call(node, .returnReadLease, writer.bytes, Self.callNanoseconds)
+    }
+  }
+
   /// - Returns: whether the node confirms the notice. Its clock is then past all reads that it has served without it.
   fileprivate func hear(_ notice: WriteNotice) async -> Bool {
     if let replica = replicas[notice.tablet] { replica.readLease.heard(notice, applied: replica.raft.appliedIndex) }
@@ -106,6 +121,17 @@ extension TabletHost {
       let notice = holders.grant(to: node, epoch: epoch)
     else { return .notReady }
     return .done(notice)
+  }
+
+  /// Returns when the log says that the node is no holder, or after some time.
+  fileprivate func endReadLease(of id: TabletID, at node: NodeID) async {
+    replicas[id]?.leader?.leaseHolders?.dismiss(node)
+    let end = environment.runtime.clock.monotonicNanoseconds() + Self.callNanoseconds
+    while replicas[id]?.leader?.leaseHolders?.mayAwait(node) == true,
+      environment.runtime.clock.monotonicNanoseconds() < end
+    {
+      guard await loop.sleep(nanoseconds: 2_000_000) else { return }
+    }
   }
 
   func notify(_ node: NodeID, of notice: WriteNotice) async {
@@ -143,6 +169,12 @@ extension TabletDirectory {
       let tablet = TabletID(try reader.readVarint())
       let answer = await self.host(of: tablet).grantReadLease(of: tablet, to: origin, epoch: try reader.readVarint())
       return answer.encoded { $1.write(to: &$0) }
+    }
+    transport.handle(NodeService.returnReadLease.rawValue, on: hosts[0].loop) { origin, bytes, _ in
+      var reader = ByteReader(bytes)
+      let tablet = TabletID(try reader.readVarint())
+      await self.host(of: tablet).endReadLease(of: tablet, at: origin)
+      return []
     }
     transport.handle(NodeService.writeNotice.rawValue, on: hosts[0].loop) { _, bytes, _ in
       var reader = ByteReader(bytes)

@@ -11,9 +11,10 @@ extension TabletHost {
     }
   }
 
-  /// Gives away what this node leads, before it stops.
+  /// Gives away what this node leads, and its read leases, before it stops.
   package func handOverAll() async {
     isLeaving = true
+    await returnReadLeases()
     let (clock, settings) = (environment.runtime.clock, environment.settings)
     let began = clock.monotonicNanoseconds()
     var drained = began

@@ -98,6 +98,8 @@ extension TabletHost {
     let answer = await readTime(in: span) {
       replica.beginRead(at: now, of: .ranges(request.ranges), for: nil, token: $0)
     }
+    // The statement may not need the rows of a transaction that cannot be decided.
+    if case .failed = answer { return .done(nil) }
     guard case .done = answer else { return .notReady }
     // The decisions have moved the clock past their commit times.
     return has(request, in: replica) ? .done(max(environment.clock.now(), replica.appliedTime)) : .moved

@@ -64,6 +64,7 @@ extension TabletHost {
       guard replica.refusal(Void.self) == nil else { continue }
       leader.expireTransactions()
       leader.tendSpills()
+      for stranded in StrandedTransaction.all(at: leader) { stranded.failWaiters(at: leader) }
       reports.append(contentsOf: leader.waitReports())
       for task in leader.recoveries() { recover(task, in: id) }
     }

@@ -19,14 +19,18 @@ package final class TransactionPeers: Sendable {
     var change: @Sendable (CatalogChange) async -> Bool
     /// Asks another tablet, for a tablet and not for a transaction; nil where it does not answer soon.
     var ask: @Sendable (TabletID, TransactionStep) async -> TransactionAnswer?
+    /// Nil unless lost regions have the tablet's majority. The caller has waited so many nanoseconds.
+    var loss: @Sendable (TabletID, _ waited: UInt64) -> RegionLoss?
 
     package init(
       status: @escaping @Sendable (TransactionID, _ anchor: TabletID) async -> TransactionStatus?,
       inquire: @escaping @Sendable (TransactionID, _ participant: TabletID) async -> PrepareState,
       resolve: @escaping @Sendable (Decision) async -> Bool, report: @escaping @Sendable ([WaitReport]) -> Void,
       change: @escaping @Sendable (CatalogChange) async -> Bool,
-      ask: @escaping @Sendable (TabletID, TransactionStep) async -> TransactionAnswer?
+      ask: @escaping @Sendable (TabletID, TransactionStep) async -> TransactionAnswer?,
+      loss: @escaping @Sendable (TabletID, _ waited: UInt64) -> RegionLoss?
     ) {
+      self.loss = loss
       self.ask = ask
       self.inquire = inquire
       self.status = status

@@ -94,10 +94,13 @@ extension GatewayTransaction {
 
   /// The snapshot, taken now if there is none.
   /// - Returns: with it the keys that it is right for; nil for all keys.
-  private func snapshot() async throws(SQLError) -> (time: HybridTime, scope: [KeyRange]?) {
+  private func snapshot(leavingOutLostRegions: Bool = false) async throws(SQLError) -> (
+    time: HybridTime, scope: [KeyRange]?
+  ) {
     let (known, fenced) = state.withLock { ($0.snapshot, $0.schema.fenced) }
     if let time = known.time { return (time, known.scope) }
     var scope: [KeyRange]?
+    var proof: SnapshotProof?
     let time: HybridTime
     if let fixed = options.readTime {
       time = fixed
@@ -108,19 +111,25 @@ extension GatewayTransaction {
     } else if let statementScope = known.statementScope {
       let keys = isHomeRegionOnly ? statementScope().flatMap(homeKeys.intersection).merged : statementScope()
       (time, scope) = (try await gateway.snapshotTime(of: keys), keys)
+    } else if leavingOutLostRegions, let keys = gateway.regionalSnapshots.survivingKeys(for: self) {
+      time = max(try await gateway.snapshotTime(of: keys), gateway.clock.now())
+      scope = keys
+      proof = SnapshotProof(after: keys)
     } else {
       time = try await gateway.snapshotTime()
     }
-    return state.withLock { [scope] state in
+    return state.withLock { [scope, proof] state in
       if let known = state.snapshot.time { return (known, state.snapshot.scope) }
-      state.snapshot.take(time, of: scope)
+      state.snapshot.take(time, of: scope, proof: proof)
       state.schema.noteSnapshot(after: fenced)
       return (time, scope)
     }
   }
 
   package func fixSnapshot() async throws(SQLError) {
-    if options.isolation > .readCommitted, Rule.firstQueryFixesSnapshot.holds { try await takeSnapshot() }
+    guard options.isolation > .readCommitted, Rule.firstQueryFixesSnapshot.holds else { return }
+    // A read-only transaction may be a dump, which goes on to export its snapshot.
+    _ = try await snapshot(leavingOutLostRegions: !options.isReadOnly && state.withLock { !$0.schema.isChanged })
   }
 
   func hasRead(at time: HybridTime) { state.withLock { $0.lastRead = time } }

@@ -1,3 +1,5 @@
+import PlacementRules
+import Schema
 import SessionState
 
 /// What stops while some nodes are away. The forecast of `apus placement explain --without` and the alarm in an outage both use it.
@@ -11,6 +13,10 @@ package struct Outage: Sendable {
       case references = "inserts, and changes of the reference"
       case claims = "inserts, and changes of the global key"
       case removals = "deletes, and changes of the key"
+      case loads = "bulk loads"
+      case statistics = "ANALYZE"
+      case advisoryLocks = "advisory locks"
+      case temporaryTables = "temporary tables"
     }
     package var table: String
     package var extent: Extent
@@ -23,6 +29,8 @@ package struct Outage: Sendable {
   package let stopsCatalog: Bool
   /// Apart from the catalog's loss; by name.
   package let effects: [Effect]
+  /// The same for what databases offer beside their tables.
+  package let effectsOnDatabases: [Effect]
   /// Those without a majority.
   let tablets: Set<UInt64>
   /// Whether a region is lost, or anything stops.
@@ -36,6 +44,7 @@ package struct Outage: Sendable {
     stopsCatalog = stops(status.nodes.filter { $0.votesOnCatalog == true }.map(\.id))
     let unleased = Set(stopped.filter { $0.isGlobal != true }.map(\.id))
     effects = tablets.isEmpty ? [] : Self.effects(without: tablets, unleased: unleased, among: status.tables)
+    effectsOnDatabases = Self.effectsOnDatabases(without: lost, stopping: Set(stopped.map(\.tablespace)), in: status)
 
     let left = status.nodes.filter { !lost.contains($0.id) }
     var losses: [String] = []
@@ -106,8 +115,40 @@ package struct Outage: Sendable {
         effects.append(
           Effect(table: table.shownName, extent: link.isToReferenced ? .references : .removals, reason: reason))
       }
+      // A load locks the referenced rows themselves.
+      for link in table.links ?? [] where link.isToReferenced && !isBroken(link) && unwritable.contains(link.relation) {
+        let reason = "foreign key \(link.foreignKey) to \(names[link.relation] ?? "?")"
+        effects.append(Effect(table: table.shownName, extent: .loads, reason: reason))
+      }
+      if let whole = table.partitionOf, unreadable.contains(whole) {
+        let reason = "the other partitions of \(names[whole] ?? "?")"
+        effects.append(Effect(table: table.shownName, extent: .statistics, reason: reason))
+      }
     }
     return effects.sorted { ($0.table, $0.reason) < ($1.table, $1.reason) }
+  }
+
+  /// Advisory locks lie in their database's tablespace. So do temporary tables, unless one lies in their session's region.
+  /// - Parameter stopped: the tablespaces that have a tablet without a majority.
+  private static func effectsOnDatabases(
+    without lost: Set<UInt32>, stopping stopped: Set<String>, in status: StatusDocument
+  )
+    -> [Effect]
+  {
+    let rules = status.placement.rules
+    let left = status.nodes.filter { !lost.contains($0.id) }
+    func stops(_ tablespace: String) -> Bool {
+      stopped.contains(tablespace) || !left.contains { rules[tablespace]?.admits($0.place) ?? true }
+    }
+    let unserved = left.filter { node in !rules.contains { $0.value.stays(inRegionOf: node.place) && !stops($0.key) } }
+    let regions = Set(unserved.map(\.regionName)).sorted().joined(separator: ", ")
+    let own = (status.databaseTablespaces ?? [:]).sorted { $0.key < $1.key }.map { ("database \($0.key)", $0.value) }
+    let all = own + [(own.isEmpty ? "all databases" : "other databases", TablespaceDescriptor.clusterName)]
+    return all.filter { stops($1) }.flatMap { databases, tablespace in
+      let locks = Effect(table: databases, extent: .advisoryLocks, reason: "tablespace \(tablespace)")
+      let reason = "tablespace \(tablespace), for sessions in \(regions)"
+      return [locks] + (unserved.isEmpty ? [] : [Effect(table: databases, extent: .temporaryTables, reason: reason)])
+    }
   }
 
   // MARK: The alarm
@@ -126,7 +167,8 @@ package struct Outage: Sendable {
     } else {
       let stopped = effects.filter { $0.extent == .all }.map(\.table)
       let readOnly = Set(effects.filter { $0.extent == .onlyWrites }.map(\.table)).sorted()
-      let hindered = Set(effects.map(\.table)).subtracting(stopped + readOnly).sorted()
+      let hindered = Set(effects.filter { $0.extent != .statistics }.map(\.table)).subtracting(stopped + readOnly)
+        .sorted()
       text += stopped.isEmpty ? " Tablets have lost their majority." : " Stopped: \(Self.list(stopped))."
       if !readOnly.isEmpty { text += " Only reads go on: \(Self.list(readOnly))." }
       if !hindered.isEmpty { text += " Some writes fail: \(Self.list(hindered))." }
@@ -161,6 +203,7 @@ extension StatusDocument {
 }
 
 extension StatusDocument.Node {
+  fileprivate var place: Place { Place(cloud: cloud, region: region, zone: zone) }
   fileprivate var regionName: String { "\(cloud).\(region)" }
   fileprivate var zoneName: String { "\(regionName).\(zone)" }
 }

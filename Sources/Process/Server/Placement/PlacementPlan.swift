@@ -110,7 +110,7 @@ package struct PlacementPlan: Sendable {
     // The catalog counts on nodes that are away for a moment, as on those that an operator empties.
     var nodes = after.nodes
     for position in nodes.indices { nodes[position].state = .live }
-    for wanted in file.tablespaces + (try file.impliedTablespaces(beside: known, nodeCount: nodes.count)) {
+    for wanted in file.tablespaces + (try file.impliedTablespaces(beside: known, among: nodes.map(\.place))) {
       if let obstacle = VoterChoice(rule: wanted.rule, nodes: nodes).impossibility {
         let name = wanted.name == TablespaceDescriptor.clusterName ? "the cluster" : "tablespace \"\(wanted.name)\""
         throw ConfigurationError("\(wanted.position): the rule of \(name) cannot be kept: \(obstacle)")
@@ -134,7 +134,7 @@ package struct PlacementPlan: Sendable {
 
 extension PlacementFile {
   /// `pg_reference` as `create_reference_table` makes it, if a table needs it and neither the file nor the cluster has it.
-  fileprivate func impliedTablespaces(beside known: [Tablespace], nodeCount: Int) throws(ConfigurationError)
+  fileprivate func impliedTablespaces(beside known: [Tablespace], among places: [Place]) throws(ConfigurationError)
     -> [Tablespace]
   {
     let name = TablespaceDescriptor.referenceName
@@ -143,7 +143,8 @@ extension PlacementFile {
       return []
     }
     let options = TablespaceDescriptor.referenceOptions(
-      votersLike: all.first { $0.name == TablespaceDescriptor.clusterName }?.options ?? [], nodeCount: nodeCount)
+      votersLike: all.first { $0.name == TablespaceDescriptor.clusterName }?.options ?? [], nodeCount: places.count,
+      regionCount: Set(places.map { [$0.cloud, $0.region] }).count)
     guard let rule = try? TablespaceDescriptor(id: TableID(0), name: name, options: options).rule else {
       throw ConfigurationError("\(table.position): \(name) needs a rule of its own under tablespaces")
     }

@@ -75,12 +75,12 @@ extension Definer {
         detail: "A query for one value of \"\(name)\" reads one range of keys in each partition."), .notice)
   }
 
-  /// Its voters are like those of the cluster's own tablespace. All other nodes have read replicas.
   private func referenceTablespace() async throws(SQLError) -> TableID {
     let name = TablespaceDescriptor.referenceName
     if let known = catalog.tablespace(named: name) { return known.id }
     let options = TablespaceDescriptor.referenceOptions(
-      votersLike: catalog.tablespaces[TablespaceDescriptor.clusterID]?.options ?? [], nodeCount: catalog.nodes.count)
+      votersLike: catalog.tablespaces[TablespaceDescriptor.clusterID]?.options ?? [], nodeCount: catalog.nodes.count,
+      regionCount: Set(catalog.nodes.values.filter { !$0.isLeaving }.map(\.regionName)).count)
     do throws(SQLError) {
       _ = try await dataPlane.change(.tablespace(name, .create(options)), deadline: executor.deadline)
     } catch  where error.state == .duplicateObject {

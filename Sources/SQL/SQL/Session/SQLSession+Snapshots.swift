@@ -1,4 +1,5 @@
 import Keys
+import Plan
 import Runtime
 import Schema
 import SessionState
@@ -39,4 +40,8 @@ extension SQLSession {
     }
     transaction?.read(asOf: text, imported: time)
   }
+}
+
+extension PhysicalStatement {
+  var exportsSnapshot: Bool { slots.contains { if case .exportSnapshot = $0 { true } else { false } } }
 }

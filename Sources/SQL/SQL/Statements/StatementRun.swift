@@ -201,7 +201,7 @@ final class StatementRun {
     return Wait { [self] () throws(SQLError) in
       try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: session)
       // Also by a statement that finds no reason to look at a row.
-      try await data.fixSnapshot()
+      if execution.plan.exportsSnapshot { try await data.takeSnapshot() } else { try await data.fixSnapshot() }
       return try beginStatement(in: data, session)
     }
   }
