@@ -25,6 +25,9 @@ extension PlacementCommand {
       for table in plan.absentTables {
         say("\(table.position): there is no table \(table.name) yet; create it in tablespace \(table.tablespace)")
       }
+      for table in plan.regional.absentTables {
+        say("\(table.position): there is no table \(table.name) yet; run the command again once it is there")
+      }
       if noWait { return }
       try await follow(placement)
     }

@@ -98,11 +98,12 @@ struct PlacementCommand: ParsableCommand {
     func run() async throws {
       let status = try await server.status()
       guard let table else { return say(PlacementText(status).text(of: try outage(in: status)), terminator: "") }
-      guard let explanation = PlacementExplanation(of: table, in: status) else {
+      let explanations = status.holders(ofTableNamed: table).compactMap { PlacementExplanation(of: $0, in: status) }
+      guard !explanations.isEmpty else {
         throw CleanExit.failure(
           "error: there is no table \(table)\nhint: names are as the catalog has them, without quotes")
       }
-      say(PlacementText(status).text(of: explanation), terminator: "")
+      say(explanations.map(PlacementText(status).text).joined(separator: "\n"), terminator: "")
     }
   }
 

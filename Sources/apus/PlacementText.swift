@@ -40,7 +40,15 @@ struct PlacementText {
           [$0.table, $0.tablespace, Self.domains($0.now), Self.domains($0.meanwhile), Self.domains($0.afterwards)]
         })
     }
-    for table in plan.absentTables { text += "\(table.position): there is no table \(table.name) yet\n" }
+    if !plan.regional.probedKeys.isEmpty {
+      text += "\nA new value of these keys asks all regions, and fails while one is lost:\n"
+      text += StatusText.table(
+        ["table", "key", "which values"],
+        plan.regional.probedKeys.map { [$0.table, $0.key, $0.isGenerated ? "those that a client gives" : "all"] })
+    }
+    let absent =
+      plan.absentTables.map { ($0.position, $0.name) } + plan.regional.absentTables.map { ($0.position, $0.name) }
+    for (position, name) in absent { text += "\(position): there is no table \(name) yet\n" }
     return text + catalog(plan) + obstacles(plan)
   }
 

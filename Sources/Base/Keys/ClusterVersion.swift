@@ -115,6 +115,8 @@ package enum ClusterVersion {
   package static let referencedLoads: UInt32 = 14
   /// From here on a node that stops asks the leaders of global tables to end its read leases.
   package static let returnedLeases: UInt32 = 14
+  /// From here on a table may be regional, and a foreign key may refer to a global key.
+  package static let regionalTables: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -90,6 +90,10 @@
     case probesMeetOpenWriters
     /// It does not miss a row that moves between two other partitions.
     case probesNoticeMoves
+    /// A value that a client gives to a numbered key of a regional table raises the mark of its sequence.
+    case suppliedKeysRaiseMarks
+    /// The check of a foreign key moves the rows that it places to their parent's region.
+    case rowsFollowParents
     /// A snapshot keeps its rows across another session's `TRUNCATE` or `DROP`.
     case snapshotsKeepEmptiedTables
     /// The first query fixes the snapshot, whether it reads a table or not.

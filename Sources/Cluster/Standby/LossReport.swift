@@ -53,8 +53,10 @@ struct LossReport {
   private func objects() -> [LostWrite] {
     let common = divergence.common
     let latest = divergence.latest
-    var lines = common.objects.filter { latest.catalog.tables[$0.id] == nil }.map { LostWrite(.drop, $0) }
-    for new in latest.objects {
+    var lines = common.objects.filter { latest.catalog.tables[$0.id] == nil && !$0.isRegion }.map {
+      LostWrite(.drop, $0)
+    }
+    for new in latest.objects where !new.isRegion {
       guard var old = common.catalog.tables[new.id]?.versionless else {
         // These get a record with their first change.
         let isBuiltIn = new.isShared && [RoleDescriptor.superuserName, DatabaseDescriptor.ownName].contains(new.name)
@@ -97,8 +99,8 @@ private struct Leaf {
       for object in catalog.partitions(of: table) where !object.isDivided {
         guard let number = object.partition?.number else { continue }
         let range = try table.keyRange(prefix: [.int2(number)], lower: nil, upper: nil)
-        leaves.append(
-          Leaf(object: object, range: range, codec: codec.codec(of: StorageID(startOf: range.lower)), format: format))
+        let own = codec.codec(of: StorageID(startOf: range.lower))
+        leaves.append(Leaf(object: object.isRegion ? table : object, range: range, codec: own, format: format))
       }
     }
     return leaves.sorted { KeyRange.isLess($0.range.lower, $1.range.lower) }

@@ -42,7 +42,7 @@ extension CatalogSnapshot {
         problems.append(.missingSchema(id))
       }
       if !hasTablespace(object.tablespace) { problems.append(.missingTablespace(id)) }
-      if scope.comparesNames, relation(schema: object.schema, name: object.name)?.id != id {
+      if scope.comparesNames, !object.isRegion, relation(schema: object.schema, name: object.name)?.id != id {
         problems.append(.takenName(id))
       }
       // The tablets of a colocation group follow one rule.

@@ -123,6 +123,14 @@ extension CatalogPlanner {
 
   /// What belongs to a table follows it.
   private func follow(_ new: TableDescriptor, from old: TableDescriptor, plan: inout Plan) throws(SQLError) {
+    if old.isRegional, old.schema != new.schema || old.name != new.name {
+      for var region in catalog.partitions(of: old) {
+        region.schema = new.schema
+        region.name = catalog.regionName(of: new.name, in: region.tablespace)
+        region.version += 1
+        plan.put(region)
+      }
+    }
     for index in old.indexes {
       guard var relation = catalog.tables[index.relation] else { continue }
       guard let kept = new.index(relation: index.relation) else {

@@ -11,6 +11,8 @@ extension CatalogPlanner {
     guard !table.isFrozen else { throw .beingRewritten(table.name) }
     partition.number = try drawNumber(of: &table)
     object.kind = .partition(partition)
+    // What drops the objects of a role must not find it.
+    if partition.isRegion { object.storedAccess = nil }
     table.setPartitions(catalog.partitions(of: table) + [object])
     if let parent = partition.parent.flatMap({ catalog.tables[$0]?.partition }) {
       table.extendScopes(of: parent.number, to: partition.number)
@@ -178,6 +180,23 @@ extension CatalogPlanner {
     // With other storage it is retired whole.
     guard base.storage == table.storage, catalog.clusterVersion >= ClusterVersion.applications else { return }
     plan.puts.append(.retired(RetiredRelation(base, losing: number, until: time, in: catalog)))
+  }
+
+  /// Nothing is known of where the rows of a regional table lie, once another foreign key is to place them.
+  func forgetAlignments(in plan: inout Plan) {
+    // A standby takes several steps of its source at once.
+    for place in plan.puts.indices where !catalog.isStandby {
+      guard case .table(var table) = plan.puts[place], table.regionalRule?.alignedFrom != nil,
+        let earlier = catalog.tables[table.id]
+      else { continue }
+      if let old = earlier.parentKey, let new = table.parentKey, old.referencedTable == new.referencedTable,
+        old.columns == new.columns, old.referencedColumns == new.referencedColumns
+      {
+        continue
+      }
+      table.partitioning?.regional?.alignedFrom = nil
+      plan.puts[place] = .table(table)
+    }
   }
 
   /// Puts a partition into another tablespace.

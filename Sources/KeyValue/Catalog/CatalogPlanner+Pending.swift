@@ -16,6 +16,7 @@ extension CatalogPlanner {
   package func decide(
     _ change: CatalogChange, owner: CatalogChangeRequest.Owner?
   ) throws(SQLError) -> Decision {
+    if case .raiseMark = change { return .plan(try plan(change)) }
     var view = self
     if let owner {
       view.catalog = catalog.view(of: owner.transaction)
@@ -109,7 +110,8 @@ extension CatalogPlanner {
         besides: owner)
     case .truncate, .freeze, .replaceStorage, .moveStorage, .alterTable, .dropObjects, .restartSequence, .tablespace,
       .node, .joinNode, .removeNode, .describe, .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance,
-      .upgrade, .spendToken, .endReadLeases, .adopt, .openLinked, .note, .slot, .inheritIDs, .transferStorage:
+      .upgrade, .spendToken, .endReadLeases, .adopt, .openLinked, .note, .slot, .inheritIDs, .transferStorage,
+      .raiseMark:
       nil
     }
   }
@@ -212,6 +214,7 @@ extension CatalogPlanner {
         {
           table.indexes[position].readableFrom = time
         }
+        if table.regionalRule?.alignedFrom == .max { table.partitioning?.regional?.alignedFrom = time }
         // Each is here once: to look for an earlier word on it takes long where a schema of hundreds of tables is made.
         plan.puts.append(.table(table))
         if let kept = statistics(ofCopied: table, pending) { plan.puts.append(.statistics(id, kept)) }

@@ -47,8 +47,8 @@ extension CatalogPlanner {
         plan.puts.append(.statistics(table.id, catalog.storable(known, of: table)))
       }
     }
-    // Former members of colocation groups wait for their readers (`FormerMembers`).
-    plan.removals += catalog.misplacedRetired.filter { $0.key.group == nil }.map { .retired($0.key) }
+    // The others wait for their readers (`FormerMembers`).
+    plan.removals += catalog.misplacedRetired.filter { !catalog.wasCopiedAway($0) }.map { .retired($0.key) }
   }
 
   /// The shared tablets of tablespaces that have no rows left in any of them. They would keep their nodes from leaving.

@@ -97,6 +97,7 @@ package struct CatalogPlanner: Sendable {
     case .redefine(let object): plan = try redefine(object)
     case .dropObjects(let ids, let cascade): plan = try drop(ids, cascade: cascade)
     case .restartSequence(let id, let position): plan = try restart(id, at: position)
+    case .raiseMark(let id, let value): return raiseMark(of: id, to: value)
     case .describe(let id, let statistics): plan = describe(id, statistics)
     case .setAccess(let objects): plan = try setAccess(objects)
     case .adopt(let adoption): plan = try adopt(adoption, counters: &counters)
@@ -117,6 +118,7 @@ package struct CatalogPlanner: Sendable {
     if plan.isEmpty { return plan }
     var (plan, counters) = (plan, counters)
     renewCounters(in: &plan, counters: &counters)
+    forgetAlignments(in: &plan)
     plan.numberParts(&counters, in: catalog)
     if counters != self.counters { plan.puts.append(.counters(counters)) }
     plan.puts.append(.version(catalog.version + 1))
@@ -426,7 +428,7 @@ package struct CatalogPlanner: Sendable {
         .objectNotInPrerequisiteState, "table \"\(table.name)\" was changed while it was being rewritten",
         hint: "Run the statement again.")
     }
-    guard !catalog.hasDependents(table) else {
+    guard table.indexes.isEmpty, table.foreignKeys.isEmpty, catalog.referencing(id).isEmpty else {
       throw SQLError(
         .objectNotInPrerequisiteState, "table \"\(table.name)\" got an index or a foreign key while it was rewritten",
         hint: "Drop it, and run the statement again.")
@@ -449,6 +451,12 @@ package struct CatalogPlanner: Sendable {
     // Its rows are all newer than earlier snapshots.
     if !isForTransaction { rewritten.readableFrom = time }
     plan.puts.append(.table(rewritten))
+    remove(catalog.partitions(of: table), from: &plan)
+    for var region in catalog.partitions(of: replacement) {
+      region.partition?.table = id
+      region.version += 1
+      plan.puts.append(.table(region))
+    }
     for part in catalog.parts(of: replacement) where part.tablet.table != nil {
       var tablet = part.tablet
       tablet.table = id

@@ -2,9 +2,9 @@ import Keys
 import Schema
 import Tablet
 
-/// The retired relations in tablets of colocation groups that lie where their table's rule forbids it by now.
+/// The former states of distributed and regional tables that lie where their table's rule forbids it by now.
 ///
-/// A distributed table is copied to another tablespace, so all its history stays behind. That goes before the end of the history
+/// Such a table is copied to its new places, so all its history stays behind. That goes before the end of the history
 /// window, but not while a slot, a backup or a snapshot holds it.
 struct FormerMembers {
   private var catalogVersion: UInt64 = 0
@@ -19,7 +19,7 @@ struct FormerMembers {
   ) -> [StorageID] {
     if catalog.version != catalogVersion {
       catalogVersion = catalog.version
-      misplaced = catalog.misplacedRetired.filter { $0.key.group != nil }
+      misplaced = catalog.misplacedRetired.filter(catalog.wasCopiedAway)
     }
     return misplaced.filter { old in
       // The window ends when the nodes were asked for their holds. Answers from before the move lack the last readers.

@@ -111,7 +111,7 @@ extension Gateway {
     case .createObject(let object): Set(object.partition.map { [$0.table] } ?? [])
     case .dropTables, .replaceStorage, .moveStorage, .dropObjects, .restartSequence, .tablespace, .node,
       .joinNode, .removeNode, .describe, .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade,
-      .spendToken, .endReadLeases, .adopt, .openLinked, .note, .slot, .inheritIDs, .transferStorage:
+      .spendToken, .endReadLeases, .adopt, .openLinked, .note, .slot, .inheritIDs, .transferStorage, .raiseMark:
       []
     }
   }

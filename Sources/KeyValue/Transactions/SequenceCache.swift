@@ -111,6 +111,7 @@ final class SequenceCache: Sendable {
       stock.add(range)
       if object?.storage == counter.storage, let sequence = object?.sequence, SequenceDemand.applies(to: sequence) {
         stock.demand = stock.demand ?? SequenceDemand()
+        stock.demand?.isRegional = object?.mark != nil
         stock.demand?.received(upTo: range.last, of: sequence, at: now)
       }
       kept[counter.storage] = stock

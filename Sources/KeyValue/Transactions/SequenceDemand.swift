@@ -14,6 +14,9 @@ package struct SequenceDemand: Sendable {
   /// When the last range arrived, in monotonic nanoseconds.
   private var arrival: UInt64?
 
+  /// Whether the writers of a regional table use the sequence. They must not wait for the catalog's leader.
+  var isRegional = false
+
   package init() {}
 
   /// Whether the ranges of a sequence may grow. Any `CACHE` but the default is the user's choice, and holds exactly.
@@ -22,7 +25,9 @@ package struct SequenceDemand: Sendable {
   }
 
   /// Whether the next range should be fetched while so many values are left. A short burst does not reach that size.
-  package func wantsMore(left: Int64) -> Bool { count >= 8 * SequenceDescriptor.cacheStandard && left < count / 2 }
+  package func wantsMore(left: Int64) -> Bool {
+    (isRegional || count >= 8 * SequenceDescriptor.cacheStandard) && left < count / 2
+  }
 
   /// A range has arrived that ends at `last`.
   package mutating func received(upTo last: Int64, of sequence: SequenceDescriptor, at now: UInt64) {

@@ -85,6 +85,10 @@ extension ByteWriter {
       write(UInt8(14))
       writeVarint(UInt64(sequence.rawValue))
       write(position)
+    case .raiseMark(let sequence, let value):
+      write(UInt8(28))
+      writeVarint(UInt64(sequence.rawValue))
+      writeSigned(value)
     case .joinNode(let node, let address):
       write(UInt8(20))
       writeOptional(node) { $0.writeVarint(UInt64($1.rawValue)) }
@@ -257,6 +261,7 @@ extension ByteReader {
     case 13:
       return .dropObjects(
         try readArray { reader throws(CodingError) in try reader.readTableID() }, cascade: try readBool())
+    case 28: return .raiseMark(of: try readTableID(), to: try readSigned())
     case 14: return .restartSequence(try readTableID(), try readSequencePosition())
     case 16: return .preferLeader(of: TabletID(try readVarint()), NodeID(try readNarrow()))
     case 17: return .splitTablet(TabletID(try readVarint()), .plan(key: try readBytes(), isAutomatic: try readBool()))

@@ -55,6 +55,8 @@ package indirect enum CatalogChange: Sendable {
   case mergeTablets(TabletMerge)
   /// Sets the position of a sequence, on all nodes.
   case restartSequence(TableID, SequencePosition)
+  /// Raises the `mark` of a sequence to at least a value. It waits for no transaction, and none can undo it.
+  case raiseMark(of: TableID, to: Int64)
   /// Whether replicas and leaders move for balance.
   case balance(isOn: Bool)
   /// Raises the cluster version.
@@ -91,7 +93,7 @@ package indirect enum CatalogChange: Sendable {
     case .standby: nil
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
       .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .endReadLeases, .adopt,
-      .openLinked,
+      .openLinked, .raiseMark,
       .note, .slot, .inheritIDs, .transferStorage:
       nil
     }

@@ -23,6 +23,7 @@ package struct ForeignKeyLink {
       guard let parent = catalog.tables[key.referencedTable] else { continue }
       var others =
         key.referencedPartition.flatMap { catalog.tables[$0.id] }.map { [$0] }
+        ?? catalog.regions(of: parent, beside: object)
         ?? catalog.partitions(of: parent, at: key.referencedColumns, matching: object, at: key.columns) ?? [parent]
       if parent.partitioning == nil, let index = key.referencedIndex.flatMap({ catalog.tables[$0] }) {
         others.append(index)
@@ -32,8 +33,10 @@ package struct ForeignKeyLink {
     for child in catalog.referencing(table.id) {
       for key in child.foreignKeys
       where key.referencedTable == table.id && (key.referencedPartition?.id ?? object.id) == object.id {
+        let follows = child.regionalRule?.alignedFrom != nil && child.parentKey?.name == key.name
         let others =
-          catalog.partitions(of: child, at: key.columns, matching: object, at: key.referencedColumns)
+          (follows ? catalog.regions(of: child, beside: object) : nil)
+          ?? catalog.partitions(of: child, at: key.columns, matching: object, at: key.referencedColumns)
           ?? (key.scope == nil ? [child] : catalog.partitions(of: child))
         links += others.filter(key.binds).map { ForeignKeyLink(key: key, isToReferenced: false, other: $0) }
       }
@@ -49,6 +52,12 @@ extension ForeignKey {
 }
 
 extension CatalogSnapshot {
+  /// The partitions of a regional table that lie where another object does; nil for any other table. A check finds a key there
+  /// without asking the others.
+  fileprivate func regions(of table: TableDescriptor, beside object: TableDescriptor) -> [TableDescriptor]? {
+    table.isRegional ? partitions(of: table).filter { $0.tablespace == object.tablespace } : nil
+  }
+
   /// The partitions of a table that can have the values in some columns which a partition by list has in others.
   /// - Returns: nil where all can, as far as lists tell.
   fileprivate func partitions(

@@ -16,6 +16,8 @@ package struct ReferencedKeys {
     fileprivate let referenced: TableDescriptor
     fileprivate let target: TableDescriptor
     fileprivate let sources: [Source]
+    /// Of a global key: the partitions that can have it.
+    fileprivate let numbers: [Int16]?
 
     package init(of key: ForeignKey, on table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
       guard let referenced = catalog.tables[key.referencedTable],
@@ -26,13 +28,19 @@ package struct ReferencedKeys {
       self.referenced = referenced
       self.target = target
       var positions = target.keyPositions.map { Optional($0) }
+      var numbers: [Int16]?
       if let relation = key.referencedIndex {
         guard let index = referenced.index(relation: relation) else {
           throw SQLError(.undefinedObject, "the index that constraint \"\(key.name)\" needs was dropped")
         }
         positions = index.keys.map(\.column) + [nil]
+        if index.isGlobal, referenced.partitioning != nil, key.referencedPartition == nil {
+          numbers = referenced.partitionNumbers(of: index)
+        }
       }
+      self.numbers = numbers
       sources = positions.map { position in
+        if numbers != nil, position == referenced.partitionPosition { return .anyPartition }
         if let position, position == referenced.partitionPosition,
           case .generated(let number, _)? = referenced.columns[position].defaultValue
         {
@@ -56,6 +64,8 @@ package struct ReferencedKeys {
     case column(Int)
     /// The number of the partition: it follows from the others, as all partitioning columns are in a unique key.
     case partition(Expression)
+    /// That number in a global key.
+    case anyPartition
     /// The tie of an index.
     case nothing
   }
@@ -81,6 +91,9 @@ package struct ReferencedKeys {
   /// The referenced table itself, or the index's relation.
   package var target: TableDescriptor { layout.target }
 
+  /// Set where the referenced key is global: the numbers of the partitions that can have each of its values.
+  package var partitionNumbers: [Int16]? { layout.numbers }
+
   /// Notes what a row refers to; nothing, where a column is NULL.
   /// - Throws: 23503 where `MATCH FULL` does not allow the row.
   package mutating func add(_ row: Row) throws(SQLError) {
@@ -89,8 +102,9 @@ package struct ReferencedKeys {
   }
 
   /// The key in `target` that a row refers to; nil where a column is NULL.
+  /// - Parameter number: for a global key, the partition to look in; nil for the first one.
   /// - Throws: 23503 where there can be no such key.
-  package func documentKey(referredToBy row: Row) throws(SQLError) -> [UInt8]? {
+  package func documentKey(referredToBy row: Row, in number: Int16? = nil) throws(SQLError) -> [UInt8]? {
     guard key.applies(to: row, of: table) else { return nil }
     let nullCount = key.columns.count { row[$0].isNull }
     if nullCount > 0 {
@@ -107,6 +121,7 @@ package struct ReferencedKeys {
         case .nothing: .bytes([])
         case .column(let position): keyValue(at: position, of: row, as: target.columns[column.column].type)
         case .partition(let number): try partition(number, of: row)
+        case .anyPartition: (number ?? layout.numbers?.first).map { .int2($0) }
         }
       guard let found = value else { throw missing(for: row) }
       values.append(found)
@@ -136,11 +151,32 @@ package struct ReferencedKeys {
   /// The read that finds them; nil where there are none.
   package var read: TableRead? {
     if wanted.isEmpty { return nil }
-    let projection = target.keyPositions.map { Expression.column($0, target.columns[$0].type) }
-    return TableRead(
-      table: target.id, schemaVersion: target.version,
-      selection: .points(wanted.map(\.key).sorted(by: KeyRange.isLess)),
-      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
+    var read = target.read(
+      target.keyPositions, of: .points(wanted.flatMap(places).sorted(by: KeyRange.isLess)), where: nil)
+    read.isOrdered = false
+    return read
+  }
+
+  /// The document keys at which a wanted key may lie.
+  private func places(of wanted: (key: [UInt8], row: Row)) -> [[UInt8]] {
+    layout.numbers?.compactMap { try? documentKey(referredToBy: wanted.row, in: $0) } ?? [wanted.key]
+  }
+
+  /// For each of some rows, the partition that has the global key which it refers to; nil where none has it.
+  /// - Parameter fetch: runs a read of `target`.
+  package func partitions(referredToBy rows: [Row], reading fetch: (TableRead) async throws(SQLError) -> [Row])
+    async throws(SQLError) -> [Int16?]
+  {
+    var keys = ReferencedKeys(layout, in: catalog)
+    for row in rows { try? keys.add(row) }
+    guard let read = keys.read else { return rows.map { _ in nil } }
+    var found: [[UInt8]: Int16] = [:]
+    for var values in try await fetch(read) {
+      guard case .int2(let number) = values[0], let first = layout.numbers?.first else { continue }
+      values[0] = .int2(first)
+      found[try target.documentKey(keyValues: values)] = number
+    }
+    return rows.map { (try? documentKey(referredToBy: $0)).flatMap { found[$0] } }
   }
 
   /// How the rows of `read` are to be locked.
@@ -157,7 +193,7 @@ package struct ReferencedKeys {
   package func absent(from found: [Row]) throws(SQLError) -> [Row] {
     var present: Set<[UInt8]> = []
     for row in found { present.insert(try target.documentKey(keyValues: row)) }
-    return wanted.filter { !present.contains($0.key) }.map(\.row)
+    return wanted.filter { present.isDisjoint(with: places(of: $0)) }.map(\.row)
   }
 
   package func missing(for row: Row) -> SQLError {

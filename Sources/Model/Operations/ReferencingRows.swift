@@ -11,6 +11,8 @@ package struct GoneKeys {
     package var old: [Datum]
     /// What the row has instead, assigned to the referring columns; nil where the row is gone.
     package var new: [Expression]?
+    /// The numbers of the partitions that can have referring rows, where the values do not tell them.
+    package var partitions: Set<Int16>?
 
     package init(old: [Datum], new: [Expression]?) {
       self.old = old
@@ -20,7 +22,11 @@ package struct GoneKeys {
   package private(set) var deleted: [Key] = []
   package private(set) var updated: [Key] = []
 
-  package init(_ changes: [RowChange], of key: ForeignKey, from table: TableDescriptor, in child: TableDescriptor) {
+  /// - Parameter scattered: set where the referring rows lie with the referenced ones, or else in these partitions.
+  package init(
+    _ changes: [RowChange], of key: ForeignKey, from table: TableDescriptor, in child: TableDescriptor,
+    scattered: Set<Int16>? = nil
+  ) {
     var known: Set<[UInt8]> = []
     func values(_ row: Row) -> [Datum]? {
       var values: [Datum] = []
@@ -45,17 +51,19 @@ package struct GoneKeys {
         if key.onUpdate == .noAction || forms[0] == forms[1] { continue }
       }
       guard known.insert(Self.encoded(oldValues)).inserted else { continue }
+      var gone = Key(old: oldValues, new: nil)
+      if let scattered, let number = table.partitionNumber(of: old) { gone.partitions = scattered.union([number]) }
       guard let new = change.new else {
-        deleted.append(Key(old: oldValues, new: nil))
+        deleted.append(gone)
         continue
       }
-      let assigned = zip(key.referencedColumns, key.columns).map { referenced, column -> Expression in
+      gone.new = zip(key.referencedColumns, key.columns).map { referenced, column -> Expression in
         let (value, type) = (
           Expression.constant(new[referenced], table.columns[referenced].type), child.columns[column].type
         )
         return value.type == type ? value : .cast(value, to: type, isExplicit: false)
       }
-      updated.append(Key(old: oldValues, new: assigned))
+      updated.append(gone)
     }
   }
 
@@ -86,6 +94,11 @@ package struct ReferencingRows {
     self.child = child
     self.key = key
     self.keys = keys
+    if case let known = keys.compactMap(\.partitions), !known.isEmpty, known.count == keys.count {
+      let live = catalog.partitions(of: child).compactMap(\.partition?.number)
+      partitions = known.map { $0.intersection(live) }
+      return
+    }
     let places = key.columns.indices.filter { compared[key.columns[$0]] != .char }
     let finder = PartitionFinder(of: catalog.tables[child.id] ?? child, by: places.map { key.columns[$0] }, in: catalog)
     partitions = finder.map { finder in

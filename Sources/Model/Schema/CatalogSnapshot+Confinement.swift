@@ -51,17 +51,26 @@ extension CatalogSnapshot {
     guard hasConfiningRule else { return [] }
     return retired.values.filter { old in
       if old.isForLostPartitions { return old.partitions.contains { hasMisplacedRows(from: $0, of: old.relation) } }
-      guard let owner = tables[old.relation.id] ?? old.relation.indexedTable.flatMap({ tables[$0] }),
-        owner.tablespace != old.relation.storage.home, !isPartitioned(owner),
-        let rule = tablespaces[owner.tablespace]?.rule
+      guard let owner = successor(of: old),
+        owner.isRegional || owner.tablespace != old.relation.storage.home && !isPartitioned(owner)
       else { return false }
       // Tablets of its own go by themselves.
       let shared = tablets(in: old.relation.wholeRange).filter { $0.table == nil }
-      return shared.flatMap(\.replicas).compactMap { nodes[$0.node]?.place }.contains(where: rule.forbids)
+      let places = shared.flatMap(\.replicas).compactMap { nodes[$0.node]?.place }
+      return rules(of: owner).contains { places.contains(where: $0.forbids) }
     }.sorted { $0.key < $1.key }
   }
 
-  /// The same for a state that a partition had before it was emptied.
+  private func successor(of old: RetiredRelation) -> TableDescriptor? {
+    tables[old.relation.id] ?? old.relation.indexedTable.flatMap { tables[$0] }
+  }
+
+  /// Whether its rows were copied to other places, as those of distributed and regional tables are. Readers may still need it.
+  package func wasCopiedAway(_ old: RetiredRelation) -> Bool {
+    old.key.group != nil || successor(of: old)?.isRegional == true
+  }
+
+  /// The same as `misplacedRetired`, for a state that a partition had before it was emptied.
   private func hasMisplacedRows(from old: TableDescriptor, of table: TableDescriptor) -> Bool {
     guard let number = old.partition?.number, let owner = tables[old.id], let now = owner.partition,
       now.number != number,

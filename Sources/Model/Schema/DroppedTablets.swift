@@ -42,6 +42,8 @@ extension CatalogSnapshot {
     guard let owner = parts.isEmpty ? old.relation : parts.first(where: { $0.partition?.number == number }) else {
       return !hasConfiningRule
     }
+    // A table with another placement has other partitions.
+    if owner.isRegion, tables[owner.id] == nil, tables[old.relation.id] != nil { return !hasConfiningRule }
     let places = tablet.replicas.compactMap { nodes[$0.node]?.place }
     let now = tables[owner.id] ?? owner.indexedTable.flatMap { tables[$0] } ?? owner
     return [owner.tablespace, now.tablespace].allSatisfy { id in

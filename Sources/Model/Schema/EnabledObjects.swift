@@ -36,7 +36,7 @@ extension CatalogSnapshot {
   }
 
   private func disabledObjects(of table: TableDescriptor) -> [TableID] {
-    ([table] + partitions(of: table)).filter { table.skipsForeignKeys || $0.skipsForeignKeys }.map(\.id)
+    ([table] + partitions(below: table)).filter { table.skipsForeignKeys || $0.skipsForeignKeys }.map(\.id)
   }
 
   /// Whether a new partition of a table or partition gets a row trigger that is not disabled where it was created.

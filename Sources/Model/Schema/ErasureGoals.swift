@@ -95,7 +95,7 @@ package struct ErasureGoals: Sendable {
   /// That of the shared tablets in a key's part of the key space.
   package func goal(ofFilesAround key: [UInt8]) -> UInt64 {
     let home = StorageID(startOf: key).home
-    let gone = (departed[home] ?? []) + rewritten.filter { $0.storage.home != home }.map(\.id)
+    let gone = (departed[home] ?? []) + rewritten.filter { $0.storage.home != home || $0.isRegional }.map(\.id)
     return Self.goal(gone.map { UInt64($0.rawValue) })
   }
 

@@ -174,7 +174,7 @@ extension TableDescriptor {
 
   /// Whether its rows stand alone: no index and no foreign key in either direction follows them. Only the catalog knows
   /// of keys that refer to it (`CatalogSnapshot.referencing`).
-  package var hasOwnDependents: Bool { !indexes.isEmpty || !foreignKeys.isEmpty }
+  package var hasOwnDependents: Bool { !indexes.isEmpty || !foreignKeys.isEmpty || isRegional }
 
   package func index(named name: String) -> IndexDescriptor? {
     indexes.first { $0.name.utf8.elementsEqual(name.utf8) }

@@ -182,6 +182,7 @@ extension TableDescriptor {
   private var numberedParts: [ObjectPart] {
     switch kind {
     case .view, .materializedView: return [.rowType, .rowArrayType, .viewRule]
+    case .partition where isRegion: return []
     case .partition:
       let own: [ObjectPart] = checks.map { .constraint($0.name) } + traits.policies.map { .policy($0.name) }
       return [.rowType, .rowArrayType] + own

@@ -21,6 +21,8 @@ package struct Partitioning: Sendable {
   package var expressions: [IndexKey] = []
   /// The greatest number that a partition had: none is used twice.
   package var lastNumber: Int16 = 0
+  /// Set where the partitions are hidden. From cluster version 14 on.
+  package var regional: RegionalRule?
 
   package init(strategy: Strategy, columns: [UInt16]) {
     self.strategy = strategy
@@ -81,6 +83,8 @@ package struct Partition: Sendable {
   package var ownDefaults: [OwnDefault] = []
   /// Positions of the table's columns, in the order that the partition was attached with; empty where that is the table's.
   package var columnOrder: [Int] = []
+  /// Whether it is a hidden one of a regional table. Its rows lie in the table's own storage, and no name leads to it.
+  package var isRegion = false
 
   package init(table: TableID, number: Int16 = 0, bound: Bound, condition: Expression?) {
     self.table = table
@@ -114,7 +118,7 @@ extension TableDescriptor {
   }
 
   /// Whether it is a partitioned table, or a partition that is divided again.
-  package var isDivided: Bool { partitioning != nil || partition?.partitioning != nil }
+  package var isDivided: Bool { declaredPartitioning != nil || partition?.partitioning != nil }
 
   /// The table with the defaults of one of its partitions.
   package func withDefaults(of object: TableDescriptor?) -> TableDescriptor {
@@ -232,9 +236,10 @@ extension CatalogSnapshot {
     object.partition.flatMap { tables[$0.table] }?.withDefaults(of: object) ?? object
   }
 
-  /// The partitions below a table or a partition, at any depth.
+  /// The partitions that users see below a table or a partition, at any depth.
   package func partitions(below object: TableDescriptor) -> [TableDescriptor] {
-    object.partition == nil
+    if object.isRegional { return [] }
+    return object.partition == nil
       ? partitions(of: object) : partitions(within: object).flatMap { [$0] + partitions(below: $0) }
   }
 
@@ -257,13 +262,13 @@ extension CatalogSnapshot {
     func isMeant(_ object: TableDescriptor) -> Bool {
       object.partition.map { $0.table == table && $0.number == number } ?? false
     }
-    let committed = partitions(of: relation).first(where: isMeant)
     // Storage that an open transaction has made lies where that transaction has put the partition.
-    let isNew = tables[relation.id]?.storage != relation.storage
-    let moved = committed.flatMap { pending[$0.id] }.flatMap {
-      $0.owner == pending[relation.id]?.owner ? $0.newest : nil
+    if tables[relation.id]?.storage != relation.storage, let owner = pending[relation.id]?.owner,
+      let moved = pending.values.lazy.filter({ $0.owner == owner }).compactMap(\.newest).first(where: isMeant)
+    {
+      return moved
     }
-    if isNew, let moved, isMeant(moved) { return moved }
+    let committed = partitions(of: relation).first(where: isMeant)
     return committed ?? pending.values.lazy.flatMap(\.states).compactMap(\.table).first(where: isMeant)
   }
 

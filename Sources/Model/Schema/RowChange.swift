@@ -30,9 +30,10 @@ extension TableDescriptor {
   package func completing(_ assignments: [Assignment]) -> [Assignment] {
     var all = assignments
     for (position, column) in columns.enumerated() {
-      guard case .generated(let value, _)? = column.defaultValue,
-        assignments.contains(where: { value.columnsUsed.contains($0.column) })
-      else { continue }
+      guard case .generated(let value, _)? = column.defaultValue else { continue }
+      // A row that gets another parent may get another region.
+      let sources = value.columnsUsed.union(column.isPartitionNumber ? regionalRule?.positions ?? [] : [])
+      guard assignments.contains(where: { sources.contains($0.column) }) else { continue }
       all.append(Assignment(column: position, value: value.seeing(assignments)))
     }
     return all

@@ -40,7 +40,20 @@ extension CatalogSnapshot {
   }
 }
 
+extension TableDescriptor {
+  /// - Returns: whether the mark was lower.
+  @discardableResult
+  package mutating func raiseMark(to value: Int64) -> Bool {
+    if let mark, mark >= value { return false }
+    mark = value
+    return true
+  }
+}
+
 extension SequenceDescriptor {
+  /// Whether each value is greater than all before it.
+  package var ascends: Bool { increment > 0 && !isCyclic }
+
   /// Whether both yield the same values from a position on.
   package func countsAlike(_ other: SequenceDescriptor) -> Bool {
     (increment, minimum, maximum, cache, isCyclic)

@@ -43,7 +43,8 @@ extension ByteWriter {
     if !table.triggers.isEmpty { flags |= 4 }
     if !table.traits.isStandard { flags |= 8 }
     // A second byte of flags follows all the rest.
-    if !table.partPlaces.isEmpty { flags |= 16 }
+    let laterFlags: UInt8 = (table.partPlaces.isEmpty ? 0 : 1) | (table.mark == nil ? 0 : 2)
+    if laterFlags != 0 { flags |= 16 }
     if table.hasLayout { flags |= 32 }
     if table.keyLayout.colocation != nil { flags |= 64 }
     if table.hasPartitionStorages { flags |= 128 }
@@ -57,10 +58,9 @@ extension ByteWriter {
       writeCount(colocation.defaultCount)
     }
     if flags & 128 != 0 { write(table.partitionStorages) }
-    if flags & 16 != 0 {
-      write(UInt8(1))
-      writeArray(table.partPlaces) { $0.write($1) }
-    }
+    if laterFlags != 0 { write(laterFlags) }
+    if laterFlags & 1 != 0 { writeArray(table.partPlaces) { $0.write($1) } }
+    if let mark = table.mark { writeSigned(mark) }
   }
 
   package mutating func write(_ storage: StorageID) {
@@ -163,10 +163,12 @@ extension ByteReader {
       table.keyLayout.colocation = Colocation(number: try readNarrow(), defaultCount: try readNarrow())
     }
     if flags & 128 != 0 { table.partitionStorages = try readPartitionStorages() }
-    if flags & 16 != 0 {
-      guard try readByte() == 1 else { throw .malformed(what: "flags of a table") }
+    let laterFlags = flags & 16 == 0 ? 0 : try readByte()
+    guard laterFlags < 4, (laterFlags == 0) == (flags & 16 == 0) else { throw .malformed(what: "flags of a table") }
+    if laterFlags & 1 != 0 {
       table.partPlaces = try readArray { reader throws(CodingError) in try reader.readPartPlace() }
     }
+    if laterFlags & 2 != 0 { table.mark = try readSigned() }
     if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
     guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {
       throw .malformed(what: "primary key")
@@ -181,6 +183,8 @@ extension ByteReader {
     guard table.foreignKeys.allSatisfy({ $0.columns.allSatisfy(positions.contains) }) else {
       throw .malformed(what: "foreign key")
     }
+    let ruled = table.regionalRule.map { $0.positions + $0.numberedKeys.map(\.position) } ?? []
+    guard ruled.allSatisfy(positions.contains) else { throw .malformed(what: "rule of a regional table") }
     return table
   }
 

@@ -161,6 +161,14 @@ package struct TableDescriptor: Sendable {
       yield &details.keyLayout
     }
   }
+  /// Of a sequence that numbers keys of regional tables. These keys have no greater value that the sequence has yet to yield.
+  package var mark: Int64? {
+    get { details.mark }
+    _modify {
+      own()
+      yield &details.mark
+    }
+  }
   /// Object ids of its parts (`numberParts`).
   package var partIDs: [ObjectPart: UInt32] {
     get { details.partIDs }
@@ -240,6 +248,7 @@ package struct TableDescriptor: Sendable {
     var partPlaces: [PartPlace] = []
     var partitionStorages = PartitionStorages()
     var keyLayout = KeyLayout()
+    var mark: Int64?
     var partIDs: [ObjectPart: UInt32] = [:]
     var comments: [ObjectPart: String] = [:]
     var access: ObjectAccess?
@@ -256,6 +265,7 @@ package struct TableDescriptor: Sendable {
       let copy = Details(schema: schema, name: name, columns: columns, primaryKey: primaryKey)
       (copy.checks, copy.sequences, copy.indexes, copy.foreignKeys) = (checks, sequences, indexes, foreignKeys)
       copy.traits = traits
+      copy.mark = mark
       copy.triggers = triggers
       (copy.readableFrom, copy.tablespace, copy.kind) = (readableFrom, tablespace, kind)
       (copy.partitionParts, copy.partitionStorages, copy.keyLayout) = (partitionParts, partitionStorages, keyLayout)

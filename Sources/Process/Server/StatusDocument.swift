@@ -69,6 +69,28 @@ package struct StatusDocument: Codable, Sendable {
     package var links: [Link]?
     /// Of a partition: the indexes whose new values it compares with those of other partitions.
     package var globalKeys: [UInt32]?
+    /// Of a partition: the other global keys. It compares only the values that a client gives.
+    package var generatedKeys: [UInt32]?
+    /// The rule of a regional table, as JSON.
+    package var placement: String?
+    /// Set for a partition of a regional table.
+    package var isRegion: Bool?
+    package var uniqueKeys: [UniqueKey]?
+    package var references: [Reference]?
+  }
+
+  package struct UniqueKey: Codable, Sendable {
+    package var name: String
+    /// Without its expressions.
+    package var columns: [String]
+    /// Whether a sequence or a random UUID fills one of them.
+    package var isGenerated: Bool
+  }
+
+  /// A foreign key.
+  package struct Reference: Codable, Sendable {
+    package var columns: [String]
+    package var table: UInt32
   }
 
   /// As `ForeignKeyLink`.
@@ -200,10 +222,21 @@ package struct StatusDocument: Codable, Sendable {
           hasAction: $0.hasAction,
           isByProxy: catalog.tables[$0.key.referencedTable]?.keyLayout.hasProxyLocks == true ? true : nil)
       }
+      let shape = catalog.shape(of: table)
       let globalKeys =
         table.partition.map { partition in
-          catalog.globalKeys(of: catalog.shape(of: table)).filter { $0.numbers.contains(partition.number) }
+          catalog.globalKeys(of: shape).filter { $0.numbers.contains(partition.number) }.map(\.index)
         } ?? []
+      let probed = globalKeys.filter(shape.probes).map(\.relation.rawValue)
+      let generated = globalKeys.filter { !shape.probes($0) && !shape.decidesRegion($0) }.map(\.relation.rawValue)
+      let uniqueKeys = (table.isTable ? table.keyAndIndexes.filter(\.isUnique) : []).map { index in
+        UniqueKey(
+          name: index.name, columns: index.userKeys(of: table).compactMap(\.column).map { table.columns[$0].name },
+          isGenerated: GeneratedKey(index, of: table) != nil)
+      }
+      let references = table.foreignKeys.map { key in
+        Reference(columns: key.columns.map { table.columns[$0].name }, table: key.referencedTable.rawValue)
+      }
       return Table(
         id: table.id.rawValue, schema: table.schema, name: table.name, indexOf: table.indexedTable?.rawValue,
         tablespace: name(of: table.tablespace), tablets: tablets.count, tabletIDs: tablets.map(\.id.rawValue),
@@ -211,7 +244,9 @@ package struct StatusDocument: Codable, Sendable {
         bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) },
         isPartitioned: isPartitioned ? true : nil, partitionOf: table.partition?.table.rawValue,
         links: links.isEmpty ? nil : links,
-        globalKeys: globalKeys.isEmpty ? nil : globalKeys.map(\.relation.id.rawValue))
+        globalKeys: probed.isEmpty ? nil : probed, generatedKeys: generated.isEmpty ? nil : generated,
+        placement: RowPlacement(of: table, in: catalog)?.json, isRegion: table.isRegion ? true : nil,
+        uniqueKeys: uniqueKeys.isEmpty ? nil : uniqueKeys, references: references.isEmpty ? nil : references)
     }
     droppedTablets = catalog.droppedTabletsToKeep().map(\.rawValue).sorted()
     let left = catalog.retired.values.filter { !$0.isForLostPartitions && catalog.isLeft($0.key.keyPrefix) }

@@ -70,7 +70,8 @@ struct ConstraintBuilder {
     throws(SQLError) -> NewIndex
   {
     guard table.partitioning == nil else {
-      throw SQLError(.featureNotSupported, "exclusion constraints are not supported on partitioned tables")
+      let kind = table.isRegional ? "regional" : "partitioned"
+      throw SQLError(.featureNotSupported, "exclusion constraints are not supported on \(kind) tables")
     }
     if let name = constraint.name { try requireFree(name, at: constraint.location) }
     var new = try index(syntax)
@@ -332,11 +333,11 @@ struct ConstraintBuilder {
           && Set(keys.compactMap(\.column)) == wanted
       }
       let isPlain = table.partitioning == nil && context.catalog.tables[table.id]?.partition == nil
-      let fitting = matching.filter { isPlain || !$0.isGlobal }
-      if fitting.isEmpty, !matching.isEmpty {
-        throw .unsupported(
-          "a foreign key to a global key", hint: "Refer to a key that includes the partition key.", at: location)
+      let local = matching.filter { isPlain || !$0.isGlobal }
+      if local.isEmpty, !matching.isEmpty {
+        try context.catalog.requireUpgrade(for: "foreign keys to global keys", to: ClusterVersion.regionalTables)
       }
+      let fitting = local.isEmpty ? matching.filter(\.isPrimaryKey) + matching : local
       if let index = fitting.first(where: { $0.deferral == .never }) ?? fitting.first {
         guard index.deferral == .never else {
           throw SQLError(
@@ -367,7 +368,7 @@ struct ConstraintBuilder {
     binder.storesRoutines = true
     // The binder knows `tableoid` only of a table that exists.
     if table.id == TableID(0) { try SystemColumns.requireNone(in: condition, over: table) }
-    if constraint.isUninherited, table.partitioning != nil {
+    if constraint.isUninherited, table.isDivided {
       throw SQLError(
         .invalidTableDefinition, "cannot add NO INHERIT constraint to partitioned table \"\(table.name)\"")
     }

@@ -35,6 +35,16 @@ extension Definer {
     {
       return try await addPrimaryKey(relation, constraint, ifExists: ifExists)
     }
+    let followers = changes.catalog.followers(of: table).map(\.table)
+    try await alter(table, by: alterations, isOnly: relation.isOnly, changes)
+    let regional = RegionalDefiner(definer: self)
+    try await regional.settle(around: table.id, changes)
+    for former in [table] + followers { try await regional.warnOfLostKey(of: former, in: changes.catalog) }
+  }
+
+  private func alter(
+    _ table: TableDescriptor, by alterations: [AlterationSyntax], isOnly: Bool, _ changes: SchemaChanges
+  ) async throws(SQLError) {
     var conversions: [ColumnConversion] = []
     if alterations.contains(where: { $0.pass == .type }) {
       conversions = try await self.conversions(among: alterations, of: try await changes.lock(table.id))
@@ -53,7 +63,7 @@ extension Definer {
         try await convert(conversions, of: try changes.table(table.id), changes)
       }
       for alteration in alterations where pass(alteration) == next {
-        try await alter(try changes.table(table.id), alteration, isOnly: relation.isOnly, changes)
+        try await alter(try changes.table(table.id), alteration, isOnly: isOnly, changes)
       }
     }
   }
@@ -65,7 +75,7 @@ extension Definer {
     if case .skipForeignKeys? = alterations.first, !catalog.keysEnabled(to: table).isEmpty { return false }
     if case .enableTrigger? = alterations.first, table.partition != nil || table.isDivided { return false }
     if case .setTablespace(let name)? = alterations.first,
-      name == TablespaceDescriptor.referenceName || table.keyLayout.hasProxyLocks
+      name == TablespaceDescriptor.referenceName || table.keyLayout.hasProxyLocks || table.isRegional
     {
       return false
     }
@@ -101,7 +111,7 @@ extension Definer {
     _ alteration: AlterationSyntax, for table: TableDescriptor, isOnly: Bool
   ) async throws(SQLError) {
     if table.partition != nil { return try alteration.requireFit(forPartition: table, of: catalog.shape(of: table)) }
-    guard table.partitioning != nil else { return }
+    guard table.isDivided else { return }
     let leavesOutPartitions = isOnly && !catalog.partitions(of: table).isEmpty
     if leavesOutPartitions { try alteration.requireFitForOnly(table) }
     guard case .addConstraint(let constraint) = alteration else { return }

@@ -38,6 +38,7 @@ extension Definer {
     if !isMade {
       try await noticeSkipping("relation \"\(new.name)\" already exists", .duplicateTable)
     }
+    if table.isRegional { try await RegionalDefiner(definer: self).settle(around: table.id, changes) }
   }
 
   package func dropIndexes(
@@ -129,6 +130,7 @@ extension Definer {
     _ changes: SchemaChanges
   ) async throws(SQLError) {
     var table = table
+    let constraint = table.isRegional ? constraint.keyedByIndex : constraint
     if table.hasScopedParts, let name = constraint.name {
       try await free(name, in: table, changes)
       table = try changes.table(table.id)
@@ -268,6 +270,12 @@ extension Definer {
     let deadline = changes.deadline
     if changes.transaction == nil {
       return try await ReferenceValidation(key: name, table: table, scope: scope, changes: changes).run()
+    }
+    // A global key could move between the locks of two partitions.
+    if let key = try changes.table(table).foreignKeys.first(where: { $0.name == name }),
+      try ReferencedKeys(of: key, on: try changes.table(table), in: changes.catalog).partitionNumbers != nil
+    {
+      try await changes.lock(key.referencedTable)
     }
     try await changes.scan(table, scope: scope) { (rows, table, transaction) throws(SQLError) in
       guard let key = table.foreignKeys.first(where: { $0.name == name }) else {

@@ -58,6 +58,7 @@ extension Definer {
       guard object.syntaxType == .table else { throw SQLError(.wrongObjectType, "\"\(object.name)\" is not a table") }
     }
     let given = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: [])).table(relation)
+    if given.isRegional { throw .unsupported("attaching a regional table") }
     if given.id == table.id { throw SQLError(.duplicateTable, "circular inheritance not allowed") }
     try table.requirePersistence(ofPartitionIn: given.schema, to: "attach")
     return given
@@ -145,7 +146,7 @@ extension Definer {
       // That of a partition has left with it.
       let numbers = changes.catalog.partitions(of: user).compactMap(\.partition?.number)
       guard key.scope?.numbers.first.map(numbers.contains) ?? true else { continue }
-      try await changes.addAgain(key, from: user.id, to: table)
+      try await changes.addAgain(key, as: key.definition(to: table), from: user.id)
       guard key.isValidated else { continue }
       if losesRows {
         try await validateForeignKey(key.name, of: user.id, changes)

@@ -32,6 +32,16 @@ extension Definer {
   func convert(
     _ conversions: [ColumnConversion], of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    if case .column(let position)? = table.regionalRule?.source,
+      conversions.contains(where: { $0.position == position && $0.isFarReaching }),
+      let placement = RowPlacement(of: table, in: changes.catalog)
+    {
+      // The rows stay in their regions while the column that places them gets its new values.
+      let regional = RegionalDefiner(definer: self)
+      try await regional.place(table.id, as: .writer(placement.tablespaces), changes)
+      try await convert(conversions, of: try changes.table(table.id), changes)
+      return try await regional.place(table.id, as: placement, changes)
+    }
     let change = try TypeChange(conversions, of: table, bindingContext())
     for key in change.foreignKeys {
       try await requireNoPendingChecks(of: key.definition.name, in: try changes.table(key.table), changes)

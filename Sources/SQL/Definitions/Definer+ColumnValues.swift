@@ -48,7 +48,7 @@ extension Definer {
     }
     var executor = executor
     executor.transaction = changes.transaction
-    rewrite.number = { [executor] rows throws(SQLError) in
+    rewrite.completion = { [executor] rows throws(SQLError) in
       try await RowMaker(table: table, executor: executor).rows(from: rows, sources)
     }
     try await rewrite.run()

@@ -111,6 +111,11 @@ extension Definer {
     let position = try table.requirePosition(of: name)
     let column = table.columns[position]
     try changes.catalog.requireOutsidePartitionKeys(position, of: table, to: "drop")
+    guard table.regionalRule?.positions.contains(position) != true else {
+      throw SQLError(
+        "2BP01", "cannot drop column \"\(name)\" because it places the rows of table \"\(table.name)\"",
+        hint: "Give the table another placement first.")
+    }
     guard table.keyLayout.distributionColumn != position else {
       throw .unsupported("dropping the column that a table is distributed by")
     }

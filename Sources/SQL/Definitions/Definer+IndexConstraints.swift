@@ -25,10 +25,15 @@ extension Definer {
       }
       return try await rebuilt.build(on: table.id, changes)
     }
-    guard isPrimaryKey else {
+    guard isPrimaryKey, !table.isRegional else {
+      if isPrimaryKey { try table.requireNoPrimaryKey() }
+      for position in isPrimaryKey ? columns : [] {
+        try await setNotNull(true, table.columns[position].name, of: try changes.table(table.id), changes)
+      }
       return try await changes.redefine(table.id) { table in
         guard let place = table.indexes.firstIndex(where: { $0.relation == index.relation }) else { return }
         (table.indexes[place].name, table.indexes[place].isConstraint) = (newName, true)
+        table.indexes[place].isPrimaryKey = isPrimaryKey
       }
     }
     guard !table.hasPrimaryKey else {

@@ -84,7 +84,7 @@ extension Definer {
     _ relation: Relation, _ catalog: CatalogSnapshot
   ) -> (table: TableDescriptor, partition: TableDescriptor?)? {
     switch relation {
-    case .table(let table): return table.partitioning == nil ? nil : (table, nil)
+    case .table(let table): return table.isDivided ? (table, nil) : nil
     case .query(let object, _):
       guard let partition = object.partition, partition.partitioning != nil else { return nil }
       return catalog.tables[partition.table].map { ($0, object) }
@@ -165,7 +165,7 @@ extension Definer {
 extension CatalogSnapshot {
   /// - Throws: 42P16 for a column that decides on a row's partition, at any level.
   func requireOutsidePartitionKeys(_ position: Int, of table: TableDescriptor, to action: String) throws(SQLError) {
-    for object in table.partitioning == nil ? [] : [table] + partitions(of: table) {
+    for object in table.isDivided ? [table] + partitions(of: table) : [] {
       guard let key = object.partitioning ?? object.partition?.partitioning, table.positions(of: key).contains(position)
       else { continue }
       throw SQLError(

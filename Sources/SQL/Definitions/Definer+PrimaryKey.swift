@@ -127,7 +127,7 @@ extension Definer {
     for index in indexes { try await index.build(on: table.id, changes) }
     // The values are the same, so the keys hold as they did.
     for (user, key) in referring {
-      try await changes.addAgain(key, from: user.id, to: table)
+      try await changes.addAgain(key, as: key.definition(to: table), from: user.id)
       if key.isValidated { try await changes.change(.alterTable(user.id, .validateForeignKey(key.name))) }
     }
   }

@@ -13,7 +13,9 @@ extension Definer {
   package func split(
     _ table: TableDescriptor, _ split: ShardingSyntax.Split, _ rows: [[ExpressionSyntax]], _ changes: SchemaChanges
   ) async throws(SQLError) {
-    guard table.partitioning == nil else { throw .unsupported("SPLIT for a partitioned table") }
+    guard table.partitioning == nil else {
+      throw .unsupported("SPLIT for a \(table.isRegional ? "regional" : "partitioned") table")
+    }
     // A tablet is cut when no transaction has anything there: this one would wait for itself.
     try session.requireNoBlock("ALTER TABLE … SPLIT")
     guard case .tablets(let count, _) = split, table.isHashSharded || (1...TableBuilder.tabletCountMax).contains(count)

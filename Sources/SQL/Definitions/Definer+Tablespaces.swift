@@ -33,6 +33,9 @@ extension Definer {
     guard relation.isStored || relation.partition != nil else {
       throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table or index")
     }
+    if relation.isRegional {
+      return try await RegionalDefiner(definer: self).move(relation.id, to: tablespace, changes)
+    }
     if relation.storage.group != nil, relation.tablespace != tablespace {
       return try await move(member: relation, to: tablespace, changes)
     }

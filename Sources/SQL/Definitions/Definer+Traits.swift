@@ -15,6 +15,9 @@ extension Definer {
     guard object.syntaxType == wanted else {
       throw SQLError(.wrongObjectType, "\"\(object.name)\" is not a \(wanted.rawValue)")
     }
+    if case .placement(let options, let isReset) = trait {
+      return try await RegionalDefiner(definer: self).place(object, by: options, isReset: isReset, changes)
+    }
     try await holdRows(of: object, changes)
     try await changes.redefine(object.id) { object throws(SQLError) in
       switch trait {
@@ -24,6 +27,7 @@ extension Definer {
       case .replicaIndex(let name):
         object.traits.replicaIdentity = .index(try replicaIndex(name, of: catalog.presented(object)))
       case .expiry(let options, let isReset): try applyExpiry(options, isReset: isReset, to: &object)
+      case .placement: break
       case .viewOptions(let options, let isReset): try apply(options, isReset: isReset, to: &object)
       }
     }

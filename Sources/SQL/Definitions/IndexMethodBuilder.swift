@@ -51,8 +51,16 @@ extension IndexMethod {
   /// That of a unique constraint; nil unless it is global.
   init?(_ constraint: ConstraintSyntax, keys: [IndexKey], in catalog: CatalogSnapshot) throws(SQLError) {
     guard try Self.saysGlobal(constraint.globalOptions, catalog) else { return nil }
+    guard let method = Self.btree(nil, of: keys, isGlobal: true) else { return nil }
+    self = method
+  }
+
+  /// That of a unique index, as a global key or as none. Nil for a plain btree.
+  static func btree(_ given: IndexMethod?, of keys: [IndexKey], isGlobal: Bool) -> IndexMethod? {
     let classes = keys.map { Key(ofBtree: nil, for: $0.expression.type) }
-    self.init(name: .btree, keys: classes, options: [Self.globalOption])
+    var method = given ?? IndexMethod(name: .btree, keys: classes, options: [])
+    method.options = method.options.filter { $0 != globalOption } + (isGlobal ? [globalOption] : [])
+    return method.options.isEmpty && !method.keys.contains(where: \.isChosen) ? nil : method
   }
 
   private static func saysGlobal(_ given: [OptionSyntax], _ catalog: CatalogSnapshot) throws(SQLError) -> Bool {

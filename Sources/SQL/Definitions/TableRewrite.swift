@@ -28,8 +28,10 @@ struct TableRewrite {
   var converted: [Int: Expression] = [:]
   /// Makes the values of a last column that the table has not.
   var rowID: (@Sendable () -> Datum)?
-  /// Fills the last column from a sequence. It gets the rows in key order.
-  var number: (@Sendable ([Row]) async throws(SQLError) -> [Row])?
+  /// Those that the replacement gets, in the order of their numbers.
+  var partitions: [TableDescriptor] = []
+  /// Fills the last columns, as from a sequence. It gets the rows in key order.
+  var completion: (@Sendable ([Row]) async throws(SQLError) -> [Row])?
   /// Batches that are being written while the next one is read.
   private static let writingMax = 3
 
@@ -37,6 +39,11 @@ struct TableRewrite {
     changes.activity.begin(WorkProgress(.createIndex, table: table.id))
     defer { changes.activity.begin(nil) }
     try await changes.change(.createTable(replacement, ifNotExists: false))
+    for var object in partitions {
+      guard let made = found else { throw .rewriteLost(table.name) }
+      object.partition?.table = made.id
+      try await changes.change(.createObject(object))
+    }
     try await changes.change(.freeze(table.id, expectedVersion: table.version, isFrozen: true))
     guard let frozen = changes.catalog.tables[table.id], let target = found else {
       throw .rewriteLost(table.name)
@@ -66,9 +73,10 @@ struct TableRewrite {
     let projection = convertsHere ? table.columns.enumerated().map { Expression.column($0, $1.type) } : newValues
     var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
-      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: number != nil)
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)),
+      isOrdered: completion != nil)
     if let ingester = changes.ingester {
-      read.wantsColumns = converted.isEmpty && number == nil
+      read.wantsColumns = converted.isEmpty && completion == nil
       let rows = try await changes.read(read)
       try await changes.queryLoop.compute { () throws(SQLError) in
         try await ingest(rows, of: projection.map(\.type.kind), into: target, by: ingester)
@@ -134,7 +142,7 @@ struct TableRewrite {
   private func withoutRulesOfKeptValues(_ target: TableDescriptor) -> TableDescriptor {
     var target = target
     target.checks = []
-    for position in target.columns.indices.dropLast(number == nil ? 0 : 1) where converted[position] == nil {
+    for position in target.columns.indices.dropLast(completion == nil ? 0 : 1) where converted[position] == nil {
       target.columns[position].domain = nil
     }
     return target
@@ -161,7 +169,7 @@ struct TableRewrite {
         try values.map { value throws(SQLError) in try value.evaluate(row, context) }
       }
     }
-    if let number { rows = try await number(rows) }
+    if let completion { rows = try await completion(rows) }
     if let rowID { for index in rows.indices { rows[index].append(rowID()) } }
     for row in rows { try checkKey(row, target) }
     return rows

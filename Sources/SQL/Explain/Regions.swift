@@ -55,7 +55,8 @@ struct Regions {
         }
       case .change(let change):
         for write in change.clauses.compactMap({ Write($0.action) }) {
-          let choosesPartition = write.sets(catalog.allPartitionKeyPositions(of: change.table))
+          let choosesPartition =
+            !isPlacedByWriter(change.table) && write.sets(catalog.allPartitionKeyPositions(of: change.table))
           for target in leaves(of: change.table) where choosesPartition || !read.isDisjoint(with: tablets(of: target)) {
             add(write, of: target, to: &reach)
           }
@@ -118,7 +119,7 @@ struct Regions {
     for key in catalog.globalKeys(of: table) where target.partition.map({ key.numbers.contains($0.number) }) == true {
       let values =
         key.index.userKeys(of: table).map(\.expression) + [key.index.predicate?.expression].compactMap(\.self)
-      guard write.sets(values.flatMap(\.columnsUsed)) else { continue }
+      guard write.sets(values.flatMap(\.columnsUsed)), table.probes(key.index) else { continue }
       reach.read.formUnion(catalog.partitions(of: table, numbered: Set(key.numbers)).flatMap(tablets))
     }
     for link in ForeignKeyLink.all(of: target, in: catalog) {
@@ -133,8 +134,17 @@ struct Regions {
     }
   }
 
+  /// Also where rows follow their parents: these are expected in the writer's region.
+  private func isPlacedByWriter(_ table: TableDescriptor) -> Bool {
+    if case .column? = table.regionalRule?.source { false } else { table.isRegional }
+  }
+
   /// The table, or the partitions that can get the rows.
   private func targets(of insert: PhysicalInsert, _ scans: ScanDescriber) -> [TableDescriptor] {
+    if isPlacedByWriter(insert.table) {
+      return [catalog.region(of: insert.table, writtenAt: ProcessID.node(of: executor.facts.processID))].compactMap(
+        \.self)
+    }
     guard case .values(let rows) = insert.source else { return leaves(of: insert.table) }
     let positions = catalog.allPartitionKeyPositions(of: insert.table)
     var numbers: Set<Int16> = []

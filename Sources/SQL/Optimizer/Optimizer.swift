@@ -9,8 +9,8 @@ package struct OptimizedStatement: Sendable {
   package let plan: PhysicalStatement
   /// Set for a query that an event loop may begin.
   package let place: TreePlace?
-  /// It serves only the executions in which all of these find their entries.
-  package let nearLookups: [NearLookup]
+  /// It serves only the executions for which these hold.
+  package let nearPremises: NearPremises
 }
 
 /// Plans the queries of one statement: builds a logical tree for each, applies the rules, and searches the cheapest physical tree.
@@ -28,13 +28,13 @@ final class Optimizer {
   func optimized(_ statement: BoundStatement) -> OptimizedStatement {
     let plan = planned(statement)
     for scan in scans { ScanProbes(scan: scan, comparesPlans: comparesPlans, planning: planning).add() }
-    let nearLookups = planning.assumesNearRows ? planning.nearLookups : []
+    let nearPremises = planning.assumesNearRows ? planning.nearPremises : NearPremises()
     let run = if case .explain(let explained) = plan.body { explained.statement } else { plan }
     guard case .select(let query) = run.body, !run.writes else {
-      return OptimizedStatement(plan: plan, place: nil, nearLookups: nearLookups)
+      return OptimizedStatement(plan: plan, place: nil, nearPremises: nearPremises)
     }
     return OptimizedStatement(
-      plan: plan, place: Placement(planning: planning).place(of: query.tree.root), nearLookups: nearLookups)
+      plan: plan, place: Placement(planning: planning).place(of: query.tree.root), nearPremises: nearPremises)
   }
 
   private func planned(_ statement: BoundStatement) -> PhysicalStatement {

@@ -58,7 +58,7 @@ package struct NewPlan: Sendable {
     let planning = Planning(context, values, parameterCount: parameterCount)
     statement = Optimizer(planning).optimized(bound)
     let second =
-      planning.nearLookups.isEmpty || isGeneric
+      planning.nearPremises.isEmpty || isGeneric
       ? nil : Planning(context, values, parameterCount: parameterCount, assumesNearRows: true)
     near = second.map { Optimizer($0).optimized(bound) }
     let probes = mode == .generic ? [] : planning.probes + (second?.probes ?? [])

@@ -37,8 +37,8 @@ final class Planning {
   private var knownSharedValues: [[Int]: SharedValues] = [:]
   /// Estimates that other values of the parameters would change.
   private(set) var probes: [ValueProbe] = []
-  /// The scans that may find their rows in the gateway's region, and whether this plan relies on that (`NearPartitions`).
-  private(set) var nearLookups: [NearLookup] = []
+  /// When scans find their rows in the gateway's region, and whether this plan relies on that (`NearPartitions`).
+  var nearPremises = NearPremises()
   let assumesNearRows: Bool
   /// Set to record what the rules do.
   var rewrites: [Rewrite]?
@@ -130,7 +130,7 @@ final class Planning {
   func add(_ probe: ValueProbe) { probes.append(probe) }
 
   func add(_ lookup: NearLookup) {
-    if !nearLookups.contains(where: lookup.isSame) { nearLookups.append(lookup) }
+    if !nearPremises.lookups.contains(where: lookup.isSame) { nearPremises.lookups.append(lookup) }
   }
 
   /// Over the ids of columns.

@@ -5,7 +5,7 @@ import Schema
 extension TableDescriptor {
   /// The row triggers of `DELETE` and `INSERT`, where an update of these columns may take a row to another partition.
   package func triggers(ofMovesBy assigned: [Int], isReplica: Bool) -> [TriggerDescriptor] {
-    guard let position = partitionPosition, assigned.contains(position) else { return [] }
+    guard let position = declaredPartitionPosition, assigned.contains(position) else { return [] }
     let inserting = triggers(for: .insert, isReplica: isReplica)
     let deleting = triggers(for: .delete, isReplica: isReplica)
     return triggers.filter { trigger in

@@ -38,6 +38,8 @@ package enum TraitSyntax: Sendable {
   case viewOptions([OptionSyntax], isReset: Bool)
   /// Options of a table, of which some are about the expiry of its rows.
   case expiry([OptionSyntax], isReset: Bool)
+  /// Options of a table, of which one is the rule of a regional table.
+  case placement([OptionSyntax], isReset: Bool)
 }
 
 extension TreeReader {
@@ -94,6 +96,7 @@ extension TreeReader {
     case "AT_SetRelOptions", "AT_ResetRelOptions":
       let options = options(command["def"]?["List"]?.list("items") ?? [])
       let isReset = command.string("subtype") == "AT_ResetRelOptions"
+      if options.contains(where: { $0.name == RowPlacement.parameter }) { return .placement(options, isReset: isReset) }
       if options.contains(where: \.isOfExpiry) { return .expiry(options, isReset: isReset) }
       guard options.contains(where: { $0.name.hasPrefix("security_") || $0.name == "check_option" }) else { return nil }
       return .viewOptions(options, isReset: isReset)

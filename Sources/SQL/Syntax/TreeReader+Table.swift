@@ -98,11 +98,6 @@ extension TreeReader {
     }
     let globalOptions = options(
       body.list("options").filter { $0.peek("DefElem")?.peek("defname")?.string == GlobalKey.parameter })
-    if !globalOptions.isEmpty, body.string("contype") == "CONSTR_PRIMARY" {
-      throw .unsupported(
-        "a global primary key", hint: "Add the partition key to it, and declare UNIQUE (…) WITH (global) beside it.",
-        at: location)
-    }
     func made(_ kind: ConstraintSyntax.Kind) -> ConstraintSyntax {
       if case .unsupported = kind { body.skip() }
       var constraint = ConstraintSyntax(
@@ -131,9 +126,9 @@ extension TreeReader {
       if let index = body.string("indexname") { return made(usingIndex(index, body)) }
       let columns = body.names("keys")
       let orders = columns.isEmpty ? [] : sharding.key(at: location ?? 0)?.orders ?? []
-      if deferral(of: body) != .never {
+      if deferral(of: body) != .never || !globalOptions.isEmpty {
         guard orders.allSatisfy({ $0 == .unspecified }) else {
-          throw .unsupported("an order or a hash in a deferrable primary key", at: location)
+          throw .unsupported("an order or a hash in a deferrable or global primary key", at: location)
         }
         return made(.deferrablePrimaryKey(columns, deferral(of: body)))
       }

@@ -40,7 +40,7 @@ package struct DumpedSharding {
       var rows = await descriptions.rows(input)
       guard input.settings.isOfDump else { return rows }
       let (rights, classes) = (input.rights, UInt32(1259))
-      for table in input.catalog.sortedTables where table.partitioning == nil && !table.isMaterializedView {
+      for table in input.catalog.sortedTables where !table.isDivided && !table.isMaterializedView {
         let statements = DumpedSharding(
           table: table, catalog: input.catalog,
           showsValues: rights.owns(table) && !rights.isLimited(byPoliciesOf: table)
@@ -63,6 +63,7 @@ package struct DumpedSharding {
 
   private var statements: [String] {
     let name = Deparser.quoted(table.name)
+    if let placement = RowPlacement(of: table, in: catalog) { return [placement.statement(for: name) + ";"] }
     var all: [String] = []
     if catalog.tablespaces[table.tablespace]?.name == TablespaceDescriptor.referenceName {
       all.append("SELECT create_reference_table(\(Deparser.literal(name)));")

@@ -22,6 +22,10 @@ package struct ListedConstraint {
 
   package var oid: UInt32 { table.partIDs[.constraint(name)] ?? 0 }
 
+  private var parameters: String {
+    table.index(named: name)?.isGlobal == true ? " WITH (\(GlobalKey.parameter)='true')" : ""
+  }
+
   /// As `pg_get_constraintdef`.
   /// - Parameter relation: the name of the table that a foreign key refers to.
   package func definition(in catalog: CatalogSnapshot, isPretty: Bool = false, _ relation: (TableID) -> String)
@@ -38,13 +42,12 @@ package struct ListedConstraint {
     case .primaryKey:
       let includes = table.index(named: name)?.includes ?? table.primaryKey.includes
       return "PRIMARY KEY (\(names(columns, of: table)))"
-        + (includes.isEmpty ? "" : " INCLUDE (\(names(includes, of: table)))") + deferral.shown
+        + (includes.isEmpty ? "" : " INCLUDE (\(names(includes, of: table)))") + parameters + deferral.shown
     case .unique:
       let index = table.index(named: name)
       var text = "UNIQUE \(index?.nullsAreEqual ?? false ? "NULLS NOT DISTINCT " : "")(\(names(columns, of: table)))"
       if let index, !index.includes.isEmpty { text += " INCLUDE (\(names(index.includes, of: table)))" }
-      if index?.isGlobal == true { text += " WITH (\(GlobalKey.parameter)='true')" }
-      return text + (index?.deferral.shown ?? "")
+      return text + parameters + (index?.deferral.shown ?? "")
     case .exclusion:
       guard let listed = catalog.listedIndexes(of: table).first(where: { $0.name == name }) else { return "" }
       let predicate = listed.index?.predicate.map { " WHERE (\(isPretty ? $0.sql.pretty : $0.sql))" } ?? ""

@@ -118,7 +118,7 @@ extension CatalogSnapshot {
   package func listedIndexes(of object: TableDescriptor) -> [ListedIndex] {
     let object = tables[object.id] ?? object
     let listed = indexes(of: presented(object))
-    return object.partition == nil && object.partitioning == nil ? listed : listed.map { placed($0, of: object) }
+    return object.partition == nil && !object.isDivided ? listed : listed.map { placed($0, of: object) }
   }
 
   package func hasIndex(named name: String, in schema: String) -> Bool {

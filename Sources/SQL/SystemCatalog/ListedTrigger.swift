@@ -53,7 +53,7 @@ extension CatalogSnapshot {
   /// The trigger of an id in `pg_trigger` or in `pg_constraint`.
   func listedTrigger(_ oid: UInt32) -> ListedTrigger? {
     let plain = oid & ~ListedTrigger.constraintMark
-    let partitions = oid >> 31 == 0 ? [] : tables.objects(.partitioned).flatMap { self.partitions(of: $0) }
+    let partitions = oid >> 31 == 0 ? [] : tables.objects(.partitioned).flatMap { self.partitions(below: $0) }
     let holders = tables.objects(.part(plain)) + partitions.filter { $0.id.rawValue % (1 << 20) == plain >> 10 }
     return holders.lazy.flatMap(listedTriggers).first { $0.oid == oid || $0.constraintOID == oid && oid != 0 }
   }

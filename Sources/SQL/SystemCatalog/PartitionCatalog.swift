@@ -25,7 +25,7 @@ enum PartitionCatalog {
   ) { input in
     let catalog = input.catalog
     return input.objects.compactMap { object in
-      guard let partitioning = object.partition?.partitioning ?? object.partitioning,
+      guard let partitioning = object.partition?.partitioning ?? object.declaredPartitioning,
         let table = object.partition.map({ catalog.tables[$0.table] }) ?? object
       else { return nil }
       let own = catalog.partitions(of: table).filter { $0.partition?.parent == object.partition.map { _ in object.id } }
@@ -50,7 +50,7 @@ enum PartitionCatalog {
 extension CatalogSnapshot {
   func hasPartitions(_ object: TableDescriptor) -> Bool {
     guard let partition = object.partition else {
-      return object.isTable && object.partitioning != nil && !partitions(of: object).isEmpty
+      return object.isTable && object.isDivided && !partitions(of: object).isEmpty
     }
     guard partition.partitioning != nil, let table = tables[partition.table] else { return false }
     return partitions(of: table).contains { $0.partition?.parent == object.id }
@@ -59,7 +59,7 @@ extension CatalogSnapshot {
   /// As `pg_get_partkeydef`; nil where there are no partitions.
   func shownPartitionKey(of object: TableDescriptor) -> String? {
     guard let table = object.partition.map({ tables[$0.table] }) ?? object else { return nil }
-    return (object.partition?.partitioning ?? object.partitioning).map { partitioning in
+    return (object.partition?.partitioning ?? object.declaredPartitioning).map { partitioning in
       let names = table.keys(of: partitioning).map { $0.column != nil ? $0.sql : $0.sql.asIndexKey }
       return "\(partitioning.strategy)".uppercased() + " (\(names.joined(separator: ", ")))"
     }

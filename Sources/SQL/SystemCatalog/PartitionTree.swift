@@ -12,7 +12,8 @@ extension CatalogSnapshot {
 
   /// The partitions right below a table or a partition.
   package func children(of object: TableDescriptor) -> [TableDescriptor] {
-    object.partition == nil ? partitions(of: object).filter { $0.partition?.parent == nil } : partitions(within: object)
+    object.partition == nil
+      ? partitions(below: object).filter { $0.partition?.parent == nil } : partitions(within: object)
   }
 
   /// What the table or partition above has of the same index or constraint.

@@ -372,7 +372,7 @@ extension TableDescriptor {
 
   /// `pg_class.relfilenode`, of what has rows of its own: those of a partitioned table are its partitions'.
   var fileNumber: UInt32? {
-    (isTable && partitioning == nil) || partition != nil || sequence != nil ? id.rawValue : nil
+    (isTable && !isDivided) || partition != nil || sequence != nil ? id.rawValue : nil
   }
 
   /// `pg_class.relnatts`.

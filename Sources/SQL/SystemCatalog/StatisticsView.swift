@@ -30,7 +30,7 @@ enum StatisticsView {
           .text(table.schema), .text(table.name), .text(column.name), .float4(Float(known.nullFraction)),
           .int4(Int32(clamping: Int64(known.averageWidth.rounded()))),
           .float4(known.shownDistinctCount(of: statistics.rowCount)),
-        ] + common + [bounds, .bool(table.partitioning != nil)]
+        ] + common + [bounds, .bool(table.isDivided)]
       }
     }
   }

@@ -63,7 +63,7 @@ enum TableViews {
     if relation.isIndex { return "index" }
     if relation.partition != nil { return "partition" }
     if relation.isMaterializedView { return "materialized view" }
-    return relation.partitioning == nil ? "table" : "partitioned table"
+    return relation.declaredPartitioning == nil ? "table" : "partitioned table"
   }
 
   /// The tables that statements have used lately. An index counts for its table, and so does a partition.

@@ -49,12 +49,15 @@ struct PlacementFileTests {
           num_replicas: 5
       tables:
         public.t: plain
+        public.u: {"by": "country", "a b": ["DE", "7"], "otherwise": "plain"}
+        public.v: {"with": ["a", "b"]}
+        public.w: {"by": "writer"}
         "o'k.\\"x\\"": "a b"
 
       """
     let file = try PlacementFile(yaml: text, named: "f")
     #expect(file.yaml == text)
-    #expect(file.tables.map(\.name) == ["public.t", #"o'k."x""#])
+    #expect(file.tables.map(\.name) == ["public.t", "public.u", "public.v", "public.w", #"o'k."x""#])
   }
 
   @Test(
@@ -72,6 +75,7 @@ struct PlacementFileTests {
         "f, line 1, column 40: a rule has either survive and regions, or num_replicas and placement_blocks"
       ),
       ("cluster: {survive: zone, regions: [a, a]}", "f, line 1, column 35: regions names a twice"),
+      ("tables: {t: {with: a, by: b}}", "f, line 1, column 13: the placement of a table has either by or with"),
       ("tablespaces:\n  pg_x: {survive: zone}", "f, line 2, column 3: names that begin with pg_ are the system's"),
       (
         "tablespaces:\n  t: {num_replicas: many}",

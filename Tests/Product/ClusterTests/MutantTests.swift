@@ -59,6 +59,8 @@ struct MutantTests {
     case .cursorsAreSnapshots: .cluster("cursorAmongOwnWrites")
     case .probesMeetOpenWriters: .test("GlobalKeyTests/openWriter")
     case .probesNoticeMoves: .test("GlobalKeyTests/movingRow")
+    case .suppliedKeysRaiseMarks: .test("RegionalTableTests/suppliedKey")
+    case .rowsFollowParents: .test("RegionalTableTests/move")
     case .followsMovedRows: .isolation("row-moves")
     case .snapshotsKeepEmptiedTables: .test("RetiredRelationTests/retired")
     case .firstQueryFixesSnapshot: .isolation("snapshot-without-table")

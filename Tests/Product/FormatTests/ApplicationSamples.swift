@@ -56,7 +56,8 @@ extension Sample {
       "table in a colocation group": colocated, "table with places of parts": withPartPlaces,
       "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
       "table that sets some columns of a key": withColumnsSetOnDelete, "table with an enabled key": withEnabledKey,
-      "table with storages of partitions": withPartitionStorages,
+      "table with storages of partitions": withPartitionStorages, "regional table": regional,
+      "partition of a regional table": object(.partition(region)),
       "text search configuration": auxiliary(.configuration([.word: [TableID(16_501), TableID(3765)]])),
       "text search dictionary": auxiliary(.dictionary(dictionary, options: [("language", "english")])),
       "operator": auxiliary(.operator(plus)), "cast": auxiliary(.cast(cast)), "range type": object(.range(range)),
@@ -163,6 +164,24 @@ extension Sample {
     var table = Example.table([.int4, .int8])
     (table.keyLayout.distributionColumn, table.keyLayout.colocation) = (0, Colocation(number: 16_384, defaultCount: 3))
     return table
+  }
+
+  private static var regional: TableDescriptor {
+    var rule = RegionalRule(.column(1))
+    rule.values = [["1", "2"], []]
+    rule.alignedFrom = HybridTime(rawValue: 77)
+    rule.numberedKeys = [RegionalRule.NumberedKey(index: TableID(16_400), position: 0, sequence: TableID(16_401))]
+    var table = Example.table([.int4, .int8])
+    table.partitioning = Partitioning(strategy: .list, columns: [2])
+    table.partitioning?.regional = rule
+    table.mark = -5
+    return table
+  }
+
+  private static var region: Partition {
+    var partition = Partition(table: TableID(88), number: 1, bound: .others, condition: nil)
+    partition.isRegion = true
+    return partition
   }
 
   private static var withPartPlaces: TableDescriptor {

@@ -214,6 +214,7 @@ extension Sample {
       "create object": .createObject(TableDescriptor(.schema, schema: "", name: "s")),
       "set access": .setAccess([table: Example.access]),
       "drop objects": .dropObjects([table], cascade: true), "restart sequence": .restartSequence(table, .after(-5)),
+      "raise mark": .raiseMark(of: table, to: -5),
       "create tablespace": .tablespace("eu", .create([TablespaceOption(name: "survive", value: "zone")])),
       "drain node": .node(NodeID(2), isLeaving: true), "join node": .joinNode(NodeID(2), rpcAddress: "h:1"),
       "remove node": .removeNode(NodeID(2)), "prefer leader": .preferLeader(of: TabletID(1_005), NodeID(2)),

@@ -10,6 +10,7 @@ from parts.regression.schedule import Result, Schedule
 from parts.regression.servers import Server
 
 from . import stream
+from .definitions import placements
 from .model import COLUMNS, ROLE, Case, Part, Schema, Step, Values, literal
 from .text import Sharding, render
 
@@ -153,6 +154,8 @@ class Bench:
         if self._sharding != Sharding.NONE or self._monitor.run("; ".join(render(part.text) for part in schema.parts)).state:
             for part in schema.parts:
                 self._must(render(part.text, self._sharding), part=part)
+        for sql in placements(schema) if self._sharding == Sharding.REGIONAL else []:
+            self._must(sql)
         if self._sharding == Sharding.SPLIT and not self.reads_stream:
             here = self._must(STORED_HERE).rows
             assert not here, f"the client's node has replicas of {here}"
@@ -177,7 +180,8 @@ class Bench:
 
     def _index_faults(self, schema: Schema) -> list[str]:
         """A query finds a wrong entry only if it happens to use the index."""
-        tables = [table for table in schema.indexed if self.is_apus and table in self._changed]
+        indexed = schema.rows if self._sharding == Sharding.REGIONAL else schema.indexed
+        tables = [table for table in indexed if self.is_apus and table in self._changed]
         found = [str(row[0]) for table in tables for row in self._must(f"SELECT unnest(apus_check('{table}'))").rows]
         # A trigger can keep a row from following its foreign key, also in PostgreSQL. The tables are compared for that.
         return [finding for finding in found if not finding.startswith("foreign key constraint")]

@@ -1,5 +1,8 @@
 """Generates a schema and its rows."""
 
+import json
+from collections.abc import Iterable
+
 from .dice import Dice
 from .model import COLUMNS, ROLE, Part, Reference, Relation, Schema, Table, Values
 from .text import either, optional, when_distributed, when_split
@@ -20,6 +23,27 @@ def sql_function(name: str, body: str) -> Part:
 
 def tablespace(number: int) -> str:
     return f" TABLESPACE {TABLESPACES[number % 2]}"
+
+
+def placement(table: str, rule: dict[str, object]) -> str:
+    return f"ALTER TABLE {table} SET (placement = '{json.dumps(rule)}')"
+
+
+def by_value(column: str, values: Iterable[object]) -> dict[str, object]:
+    return {"by": column, TABLESPACES[0]: list(values), "otherwise": TABLESPACES[1]}
+
+
+def placements(schema: Schema) -> list[str]:
+    """Makes each table regional that can be. One that refers to another such table follows it."""
+    rules: dict[str, dict[str, object]] = {}
+    for table in schema.rows:
+        if schema.has(f"{table}_deferrable") or any(each.name == table and each.table.partition_key for each in schema.relations):
+            continue
+        keys = [
+            each.columns for each in schema.references if each.child == table and each.parent in rules and schema.has(each.name)
+        ]
+        rules[table] = {"with": keys[0]} if keys else by_value("v" if table == "t1" else "id", range(5))
+    return [placement(table, rule) for table, rule in rules.items()]
 
 
 class Definitions:

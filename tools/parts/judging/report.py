@@ -6,6 +6,7 @@ from parts.regression.client import Row
 from parts.regression.schedule import Result
 
 from .bench import NAMESPACE, SETTINGS, Layout, inserts, restart_sequence, stored_tables
+from .definitions import placements
 from .model import ROLE
 from .shrink import Finding
 from .text import Sharding, render
@@ -34,6 +35,7 @@ def preparation(finding: Finding, sharding: Sharding) -> list[str]:
         f"DO $$ BEGIN CREATE ROLE {ROLE}; EXCEPTION WHEN duplicate_object THEN END $$",
     ]
     lines += [NAMESPACE, SETTINGS, *(render(part.text, sharding) for part in schema.parts)]
+    lines += placements(schema) if sharding == Sharding.REGIONAL else []
     if rows := inserts(schema, stored_tables(schema), Layout()):
         lines += ["SET session_replication_role = replica", *rows, "RESET session_replication_role"]
     return lines

@@ -14,6 +14,7 @@ class Sharding(Enum):
     NONE = auto()
     SPLIT = auto()
     DISTRIBUTED = auto()
+    REGIONAL = auto()
 
 
 def either(full: str, simple: str) -> str:

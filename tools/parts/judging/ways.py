@@ -32,7 +32,7 @@ class Way:
     @property
     def prelude(self) -> list[str]:
         """What a script needs on Apus."""
-        return [self.settings] if self.settings else tablespaces() if self.sharding == Sharding.SPLIT else []
+        return [self.settings] if self.settings else tablespaces() if self.sharding in (Sharding.SPLIT, Sharding.REGIONAL) else []
 
 
 SELF_CHECK = Way("self-check", "PostgreSQL with yet another order of rows and other plans; a difference is a false alarm")
@@ -42,6 +42,7 @@ WAYS = (
     Way("triggers", "with empty triggers on every table", has_empty_triggers=True),
     Way("split", "with tables and indexes split over tablets on two nodes, through a third node", sharding=Sharding.SPLIT),
     Way("distributed", "with tables in a colocation group on three nodes", sharding=Sharding.DISTRIBUTED),
+    Way("regional", "with regional tables on two nodes, through a third node", sharding=Sharding.REGIONAL),
 )
 
 

@@ -12,7 +12,7 @@ from parts.regression.client import Session
 
 from . import traps
 from .clinic import Clinic
-from .shop import LOGIN, ROLE, Shop, must
+from .shop import LOGIN, REGIONAL, ROLE, Shop, must
 
 OTHER_PLANS = "SET enable_hashjoin = off; SET enable_hashagg = off; SET enable_seqscan = off"
 # Where a value may fail, PostgreSQL has to answer with each of these, and with its own choice.
@@ -42,6 +42,7 @@ WAYS = {
     "split": ("split", ""),
     "looping": ("split", "SET enable_hashjoin = off; SET enable_hashagg = off"),
     "spread": ("spread", ""),
+    "regional": ("regional", ""),
     "gathering": ("colocated", "SET force_parallel_mode = on"),
     "self-check": ("postgresql", OTHER_PLANS),
 }
@@ -74,7 +75,7 @@ def sessions(schema: Shop | Clinic, ways: list[str], port: int, timeout: float) 
         loaded: set[str] = set()
 
         def connect(layout: str, settings: str) -> Session:
-            name = {"colocated": "spread", "thirds": "single"}.get(layout, layout)
+            name = {"colocated": "spread", "thirds": "single", "regional": "split"}.get(layout, layout)
             first_database = "postgres" if name == "postgresql" else "apus"
             if name not in running:
                 running[name] = stack.enter_context(starts[name])
@@ -88,6 +89,8 @@ def sessions(schema: Shop | Clinic, ways: list[str], port: int, timeout: float) 
                     if isinstance(schema, Shop):
                         schema.load(loader, places, is_distributed=layout == "colocated")
                         traps.load(schema, loader, places)
+                        for sql in REGIONAL if layout == "regional" else ():
+                            must(loader, sql)
                     else:
                         schema.load(loader, places)
             session = stack.enter_context(closing(Session(server.port, layout, timeout + 60)))

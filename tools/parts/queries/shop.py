@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from parts.judging.bench import Failed
+from parts.judging.definitions import TABLESPACES, by_value, placement
 from parts.regression.client import Answer, Session
 
 ROLE = "clerk"
@@ -64,6 +65,18 @@ VIEWS_AND_POLICIES = (
     "ALTER TABLE notes ENABLE ROW LEVEL SECURITY",
     "CREATE POLICY tenant ON notes USING (org_id = current_setting('shop.org')::int)",
     f"GRANT ALL ON ALL TABLES IN SCHEMA public TO {ROLE}",
+)
+# Makes regional tables. No generated statement can break these foreign keys.
+REGIONAL = (
+    "ALTER TABLE orders ADD FOREIGN KEY (user_id) REFERENCES users",
+    "ALTER TABLE notes ADD FOREIGN KEY (order_id) REFERENCES orders",
+    placement("users", by_value("country", ["country1", "country3"])),
+    placement("orders", {"with": "user_id"}),
+    placement("notes", {"with": "order_id"}),
+    placement("items", by_value("line", [1])),
+    placement("products", {"by": "writer", "in": TABLESPACES}),
+    placement("orgs", by_value("id", range(1, 40, 2))),
+    "ANALYZE",
 )
 LOGIN = f"SET ROLE {ROLE}; SET shop.org = 1; SET TimeZone = UTC"
 

@@ -16,6 +16,7 @@ class Use(Enum):
     READ = ("reads and writes",)
     UPDATE = (*READ, "writes", "writes, and reads by the index")
     INSERT = (*UPDATE, "inserts, and changes of the reference", "inserts, and changes of the global key")
+    SUPPLY = (*INSERT, "writes that give the key a value")
     DELETE = (*UPDATE, "deletes, and changes of the key")
 
 

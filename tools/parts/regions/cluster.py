@@ -72,7 +72,9 @@ class Cluster:
             if region == price_voters:
                 first.run(f"ALTER TABLESPACE pg_default SET (replica_placement = '{rule}')")
                 readers = json.dumps({"num_replicas": "all"})
-                first.run(f"CREATE TABLESPACE pg_reference WITH (replica_placement = '{rule}', read_replica_placement = '{readers}')")
+                first.run(
+                    f"CREATE TABLESPACE pg_reference WITH (replica_placement = '{rule}', read_replica_placement = '{readers}')"
+                )
         first.run(*application.schema())
         for region in REGIONS:
             Database(self.ports(region)[0]).run(*application.rows(region))

@@ -57,6 +57,8 @@ struct Playback {
       if move.old == nil || move.new == nil {
         // A row's departure for another key lies right before its arrival.
         if move.new == nil, next?.old == nil, next?.subject == move.subject { move.new = try await take()?.new }
+        // A row that follows its parent to another region keeps all its values.
+        if leaf.root.isRegional, let old = move.old, let new = move.new, leaf.areAlike(old, new) { continue }
         let passed = try leaf.filtered(old: move.old, new: move.new)
         move.old = passed.old
         move.new = passed.new

@@ -85,6 +85,6 @@ struct FoundRowCheck {
     guard Rule.followsMovedRows.holds else { return }
     leader.probe("a row that a statement found has moved")
     // A row without a primary key gets another key only in another partition.
-    throw .statement(table.partitioning != nil && !table.hasUserKey ? .movedToOtherPartition : .rowMoved(table.name))
+    throw .statement(table.isDivided && !table.hasUserKey ? .movedToOtherPartition : .rowMoved(table.name))
   }
 }

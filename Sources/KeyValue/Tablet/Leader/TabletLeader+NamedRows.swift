@@ -90,8 +90,15 @@ extension TabletLeader {
       let found = try? target.findKeys(of: search, reading: reader, at: snapshot ?? .max).keys,
       found.count < locked.count
     else { return }
+    var left = Set(locked).subtracting(found)
+    if operation.hasFoundKeys {
+      // A row that has changed since an index led to it may lie under another key now.
+      guard let time = operation.foundAt,
+        let changed = try? keys(locked, changedSince: time, besides: operation.transaction, target, store)
+      else { return }
+      left.subtract(changed)
+    }
     probe("a statement does not wait for rows that it would not change")
-    let left = Set(locked).subtracting(found)
     wish.keys.removeAll { left.contains($0) }
     operation.answeredAfter = unapplied.lastIndex(of: locked)
   }

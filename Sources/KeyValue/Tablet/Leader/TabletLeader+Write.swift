@@ -105,7 +105,7 @@ extension TabletLeader {
     switch policy {
     case .wait, .waitOnly:
       if mustAwaitSnapshot(of: operation, wish) { return complete(operation, .notReady) }
-      if meansRows(operation) { leaveOut(unmatchedOf: operation, from: &wish) }
+      if operation.hasFoundKeys || meansRows(operation) { leaveOut(unmatchedOf: operation, from: &wish) }
     case .noWait:
       if let held = locks.holders(against: wish, for: operation.owner) {
         return complete(operation, .failed(lockNotAvailable(held)))

@@ -85,6 +85,9 @@ final class WriteOperation {
 
   var isBlind: Bool { if case .rows(let mutation) = request.payload { mutation.isBlind } else { false } }
 
+  /// Whether it changes the rows to which an index has led.
+  var hasFoundKeys: Bool { if case .rows(let mutation) = request.payload { mutation.hasFoundKeys } else { false } }
+
   var followsRows: Bool {
     switch request.payload {
     case .rows(let mutation): mutation.followsRows

@@ -56,6 +56,9 @@ package enum ObjectTag: Hashable, Sendable {
 extension TableDescriptor {
   var tags: Set<ObjectTag> {
     var tags = Set(mentionedObjects.lazy.map(ObjectTag.mentions))
+    if let partition, partition.isRegion {
+      return tags.union([.member(of: schema), .partition(of: partition.table), .placed])
+    }
     tags.insert(.name(.init(schema: schema, name: name)))
     tags.insert(isSchema ? .schema : .member(of: schema))
     if isTable, hasUserKey { tags.insert(.primaryKey(.init(schema: schema, name: primaryKey.constraintName))) }

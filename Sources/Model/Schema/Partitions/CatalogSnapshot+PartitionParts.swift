@@ -50,7 +50,7 @@ extension TableDescriptor {
 extension CatalogSnapshot {
   /// With the indexes that it could have and does not list (`missing`).
   package func parts(ofPartition object: TableDescriptor) -> [HeldPart] {
-    guard let table = object.partition.flatMap({ tables[$0.table] }) else { return [] }
+    guard !object.isRegion, let table = object.partition.flatMap({ tables[$0.table] }) else { return [] }
     return heldParts(of: table.id) { derivedParts(of: table) }[object.id] ?? []
   }
 

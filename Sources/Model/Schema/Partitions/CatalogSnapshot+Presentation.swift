@@ -62,6 +62,7 @@ extension TableDescriptor {
 
   fileprivate var withoutScopedParts: TableDescriptor {
     guard partitioning != nil else { return self }
+    if isRegional { return withoutRegions }
     var table = self
     table.indexes.removeAll { scope(of: $0) != nil }
     table.checks.removeAll { scope(of: $0) != nil }

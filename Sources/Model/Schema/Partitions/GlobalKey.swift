@@ -17,10 +17,9 @@ package struct GlobalKey: Sendable {
   /// Nil for any other index, and where no entry can have a rival.
   package init?(_ index: IndexDescriptor, of table: TableDescriptor, in catalog: CatalogSnapshot) {
     guard table.partitioning != nil, index.isGlobal, let relation = catalog.tables[index.relation] else { return nil }
-    guard let live = table.liveNumbers else { preconditionFailure("\(table.name) does not list its partitions") }
     self.index = index
     self.relation = relation
-    numbers = (table.scope(of: index).map { live.intersection($0.numbers) } ?? live).sorted()
+    numbers = table.partitionNumbers(of: index)
     if numbers.count < 2 { return nil }
   }
 
@@ -73,6 +72,14 @@ package struct GlobalKey: Sendable {
     var values = relation.keyPositions.map { entry[$0] }
     values[0] = .int2(number)
     return try relation.documentKey(keyValues: values)
+  }
+}
+
+extension TableDescriptor {
+  /// Those of the partitions that an index covers, ascending.
+  package func partitionNumbers(of index: IndexDescriptor) -> [Int16] {
+    guard let live = liveNumbers else { preconditionFailure("\(name) does not list its partitions") }
+    return (scope(of: index).map { live.intersection($0.numbers) } ?? live).sorted()
   }
 }
 

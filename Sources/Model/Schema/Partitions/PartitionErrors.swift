@@ -16,7 +16,7 @@ extension CatalogSnapshot {
   /// - Parameter schema: the error's, as this snapshot calls it.
   package func namingPartition(in error: SQLError, schema: String) -> SQLError {
     guard let number = error.partition, let name = error.table, let table = relation(schema: schema, name: name),
-      let object = partitions(of: table).first(where: { $0.partition?.number == number })
+      let object = partitions(of: table).first(where: { $0.partition?.number == number }), !object.isRegion
     else { return error }
     var named = error
     (named.schema, named.table, named.partition) = (object.schema, object.name, nil)

@@ -6,6 +6,8 @@ import Values
 extension Partitioning {
   /// In the byte of the strategy: expressions follow.
   fileprivate static let expressionsMark: UInt8 = 0x10
+  /// In the same byte: the rule of a regional table follows.
+  fileprivate static let regionalMark: UInt8 = 0x20
 }
 
 extension Partition {
@@ -15,13 +17,18 @@ extension Partition {
   fileprivate static let defaultsMark: UInt8 = 0x20
   /// In the same byte: an order of columns follows.
   fileprivate static let orderMark: UInt8 = 0x40
+  /// In the same byte: `isRegion`.
+  fileprivate static let regionMark: UInt8 = 0x80
 }
 
 extension ByteWriter {
   package mutating func write(_ partitioning: Partitioning) {
-    write(partitioning.strategy.rawValue | (partitioning.expressions.isEmpty ? 0 : Partitioning.expressionsMark))
+    var marks = partitioning.expressions.isEmpty ? 0 : Partitioning.expressionsMark
+    if partitioning.regional != nil { marks |= Partitioning.regionalMark }
+    write(partitioning.strategy.rawValue | marks)
     writeArray(partitioning.columns) { $0.writeVarint(UInt64($1)) }
     writeVarint(UInt64(partitioning.lastNumber))
+    if let rule = partitioning.regional { write(rule) }
     if partitioning.expressions.isEmpty { return }
     writeArray(partitioning.expressions) { writer, key in
       writer.write(key.expression)
@@ -35,6 +42,7 @@ extension ByteWriter {
     let isNested = partition.parent != nil || partition.partitioning != nil
     var marks = (isNested ? Partition.nestingMark : 0) | (partition.ownDefaults.isEmpty ? 0 : Partition.defaultsMark)
     if !partition.columnOrder.isEmpty { marks |= Partition.orderMark }
+    if partition.isRegion { marks |= Partition.regionMark }
     switch partition.bound {
     case .values(let values):
       write(1 | marks)
@@ -75,12 +83,15 @@ extension ByteWriter {
 extension ByteReader {
   package mutating func readPartitioning() throws(CodingError) -> Partitioning {
     let kind = try readByte()
-    guard let strategy = Partitioning.Strategy(rawValue: kind & ~Partitioning.expressionsMark) else {
+    guard
+      let strategy = Partitioning.Strategy(rawValue: kind & ~(Partitioning.expressionsMark | Partitioning.regionalMark))
+    else {
       throw .malformed(what: "partitioning strategy")
     }
     var partitioning = Partitioning(
       strategy: strategy, columns: try readArray { reader throws(CodingError) in try reader.readNarrow() })
     partitioning.lastNumber = try readNarrow()
+    if kind & Partitioning.regionalMark != 0 { partitioning.regional = try readRegionalRule() }
     guard kind & Partitioning.expressionsMark != 0 else { return partitioning }
     partitioning.expressions = try readArray { reader throws(CodingError) in
       IndexKey(expression: try reader.readExpression(), sql: try reader.readString(), isDescending: false)
@@ -93,8 +104,9 @@ extension ByteReader {
     let kind = try readByte()
     var partition = Partition(
       table: table, number: number,
-      bound: try readPartitionBound(kind & ~(Partition.nestingMark | Partition.defaultsMark | Partition.orderMark)),
+      bound: try readPartitionBound(kind & 0x0f),
       condition: try readOptional { reader throws(CodingError) in try reader.readExpression() })
+    partition.isRegion = kind & Partition.regionMark != 0
     if kind & Partition.defaultsMark != 0 {
       partition.ownDefaults = try readArray { reader throws(CodingError) in
         Partition.OwnDefault(

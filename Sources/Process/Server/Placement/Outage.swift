@@ -12,6 +12,7 @@ package struct Outage: Sendable {
       case writes = "writes, and reads by the index"
       case references = "inserts, and changes of the reference"
       case claims = "inserts, and changes of the global key"
+      case suppliedClaims = "writes that give the key a value"
       case removals = "deletes, and changes of the key"
       case loads = "bulk loads"
       case statistics = "ANALYZE"
@@ -98,10 +99,14 @@ package struct Outage: Sendable {
         table: table.shownName, extent: unreadable.contains(table.id) ? .all : .onlyWrites,
         reason: "\(share) tablets in \(table.tablespace)")
     }
-    let stoppedKeys = Set(stopped.flatMap { $0.globalKeys ?? [] })
+    let stoppedKeys = Set(stopped.flatMap { ($0.globalKeys ?? []) + ($0.generatedKeys ?? []) })
     for table in serving {
       for key in table.globalKeys ?? [] where stoppedKeys.contains(key) {
         effects.append(Effect(table: table.shownName, extent: .claims, reason: "global key \(names[key] ?? "?")"))
+      }
+      for key in table.generatedKeys ?? [] where stoppedKeys.contains(key) {
+        effects.append(
+          Effect(table: table.shownName, extent: .suppliedClaims, reason: "global key \(names[key] ?? "?")"))
       }
       for index in indexes[table.id] ?? [] {
         effects.append(
@@ -116,7 +121,8 @@ package struct Outage: Sendable {
           Effect(table: table.shownName, extent: link.isToReferenced ? .references : .removals, reason: reason))
       }
       // A load locks the referenced rows themselves.
-      for link in table.links ?? [] where link.isToReferenced && !isBroken(link) && unwritable.contains(link.relation) {
+      for link in table.links ?? []
+      where link.isToReferenced && !isBroken(link) && unwritable.contains(link.relation) && table.isRegion != true {
         let reason = "foreign key \(link.foreignKey) to \(names[link.relation] ?? "?")"
         effects.append(Effect(table: table.shownName, extent: .loads, reason: reason))
       }

@@ -7,6 +7,7 @@ package enum PlacementChange: Sendable, Equatable {
   /// - Parameter dropped: options that go before the others are set.
   case alter(String, [TablespaceOption], dropped: [String])
   case move(schema: String, table: String, to: String)
+  case place(schema: String, table: String, RowPlacement)
 
   /// What brings a tablespace from one set of options to another.
   static func change(of name: String, from old: [TablespaceOption], to new: [TablespaceOption]) -> PlacementChange {
@@ -26,6 +27,8 @@ package enum PlacementChange: Sendable, Equatable {
       let resets =
         dropped.isEmpty ? [] : ["ALTER TABLESPACE \(Self.identifier(name)) RESET (\(dropped.joined(separator: ", ")))"]
       return resets + ["ALTER TABLESPACE \(Self.identifier(name)) SET (\(Self.list(options)))"]
+    case .place(let schema, let table, let placement):
+      return [placement.statement(for: "\(Self.identifier(schema)).\(Self.identifier(table))")]
     case .move(let schema, let table, let tablespace):
       let name = "\(Self.identifier(schema)).\(Self.identifier(table))"
       return ["ALTER TABLE \(name) SET TABLESPACE \(Self.identifier(tablespace))"]

@@ -12,8 +12,9 @@ extension PlacementFile {
     for tablespace in made {
       text += "  \(Self.scalar(tablespace.name)):\n" + Self.rule(tablespace, indentation: "    ")
     }
-    if !tables.isEmpty { text += "tables:\n" }
+    if !tables.isEmpty || !regionalTables.isEmpty { text += "tables:\n" }
     for table in tables { text += "  \(Self.scalar(table.name)): \(Self.scalar(table.tablespace))\n" }
+    for table in regionalTables { text += "  \(Self.scalar(table.name)): \(table.placement.json)\n" }
     return text.isEmpty ? "{}\n" : text
   }
 

@@ -12,6 +12,7 @@ import Yams
 ///   eu: {survive: zone, regions: eu-west-1}
 /// tables:
 ///   users: eu
+///   accounts: {by: country, eu: [DE, FR], otherwise: us}
 /// ```
 ///
 /// What a file does not name stays as it is.
@@ -32,10 +33,19 @@ package struct PlacementFile: Sendable {
     package var position = ""
   }
 
+  package struct RegionalTable: Sendable, Equatable {
+    /// As that of a `Table`.
+    package var name: String
+    package var placement: RowPlacement
+    package var position = ""
+  }
+
   package var tablespaces: [Tablespace]
   package var tables: [Table]
+  package var regionalTables: [RegionalTable] = []
 
-  init(tablespaces: [Tablespace], tables: [Table]) {
+  init(tablespaces: [Tablespace], tables: [Table], regionalTables: [RegionalTable]) {
+    self.regionalTables = regionalTables
     self.tablespaces = tablespaces
     self.tables = tables
   }
@@ -58,12 +68,17 @@ package struct PlacementFile: Sendable {
     }
     tables = []
     for (key, name, value) in try reader.entries(top["tables"]) {
-      let tablespace = value.scalar?.string ?? ""
-      guard
-        [TablespaceDescriptor.clusterName, TablespaceDescriptor.referenceName].contains(tablespace)
-          || tablespaces.contains(where: { $0.name.isSame(as: tablespace) })
-      else { throw reader.error(value, "there is no tablespace \"\(tablespace)\" in this file") }
-      tables.append(Table(name: name, tablespace: tablespace, position: reader.place(of: key)))
+      let placement = value.mapping == nil ? nil : try reader.placement(ofRows: value)
+      let named = placement?.tablespaces ?? [value.scalar?.string ?? ""]
+      let known = [TablespaceDescriptor.clusterName, TablespaceDescriptor.referenceName] + tablespaces.map(\.name)
+      if let missing = named.first(where: { !known.contains(where: $0.isSame) }) {
+        throw reader.error(value, "there is no tablespace \"\(missing)\" in this file")
+      }
+      if let placement {
+        regionalTables.append(RegionalTable(name: name, placement: placement, position: reader.place(of: key)))
+      } else {
+        tables.append(Table(name: name, tablespace: named[0], position: reader.place(of: key)))
+      }
     }
   }
 }
@@ -93,6 +108,11 @@ extension PlacementFile {
 }
 
 extension YAMLReader {
+  fileprivate func placement(ofRows node: Yams.Node) throws(ConfigurationError) -> RowPlacement {
+    let value = try json(node, keepsTexts: true)
+    do throws(SQLError) { return try RowPlacement(value) } catch { throw self.error(node, error.message) }
+  }
+
   fileprivate func tablespace(
     _ node: Yams.Node, named name: String
   ) throws(ConfigurationError) -> PlacementFile.Tablespace {

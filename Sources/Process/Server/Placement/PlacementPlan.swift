@@ -25,6 +25,7 @@ package struct PlacementPlan: Sendable {
 
   package var changes: [PlacementChange] = []
   package var separations: [Separation] = []
+  package var regional = RegionalPlan()
   /// The rules that change, in words, by tablespace.
   package var rules: [String: String] = [:]
   package var moves: [TabletMove] = []
@@ -54,11 +55,13 @@ package struct PlacementPlan: Sendable {
         absentTables.append(wanted)
         continue
       }
-      guard !table.tablespace.isSame(as: wanted.tablespace) else { continue }
+      guard table.placement == nil, !table.tablespace.isSame(as: wanted.tablespace) else { continue }
       changes.append(.move(schema: table.schema, table: table.name, to: wanted.tablespace))
       let made = after.move(table, to: wanted.tablespace, status)
       if !made.isEmpty { separated[table.qualifiedName] = made }
     }
+    regional = try RegionalPlan(file, for: status)
+    changes += regional.changes
     for table in status.tables where !table.tabletsToLeave.isEmpty && separated[table.qualifiedName] == nil {
       // An index that leaves with its table is counted there.
       if status.tables.contains(where: { $0.id == table.indexOf && separated[$0.qualifiedName] != nil }) { continue }
@@ -83,7 +86,7 @@ package struct PlacementPlan: Sendable {
     }
     guard listsTables else { return }
     let indexes = Dictionary(grouping: status.tables, by: \.indexOf)
-    for table in indexes[nil] ?? [] {
+    for table in indexes[nil] ?? [] where !regional.tables.contains(table.id) {
       let relations = [table] + (indexes[table.id] ?? [])
       let old = Set(relations.flatMap(\.tabletIDs).map { TabletID($0) })
       // The indexes that lie elsewhere keep their tablets.

@@ -41,11 +41,15 @@ extension StatusDocument {
 
   /// The placement file that describes the cluster as it is.
   package var file: PlacementFile {
-    PlacementFile(
+    let all = tables.filter { $0.indexOf == nil && $0.isRegion != true }.sorted { $0.qualifiedName < $1.qualifiedName }
+    return PlacementFile(
       tablespaces: ruledTablespaces,
-      tables: tables.filter { $0.indexOf == nil && $0.tablespace != TablespaceDescriptor.clusterName }.map {
+      tables: all.filter { $0.placement == nil && $0.tablespace != TablespaceDescriptor.clusterName }.map {
         PlacementFile.Table(name: $0.qualifiedName, tablespace: $0.tablespace)
-      }.sorted { $0.name < $1.name })
+      },
+      regionalTables: all.compactMap { table in
+        table.rowPlacement.map { PlacementFile.RegionalTable(name: table.qualifiedName, placement: $0) }
+      })
   }
 
   private var ruledTablespaces: [PlacementFile.Tablespace] {
@@ -65,6 +69,12 @@ extension StatusDocument {
       ?? tables.first { "\($0.schema).\($0.name)".isSame(as: name) }
   }
 
+  /// The names of what has the rows of a table: those of its partitions if it is regional, or else the given one.
+  package func holders(ofTableNamed name: String) -> [String] {
+    guard let table = relation(named: name), table.placement != nil else { return [name] }
+    return tables.filter { $0.partitionOf == table.id }.map(\.qualifiedName)
+  }
+
   /// The nodes that vote on the catalog.
   var catalogVoters: [NodeID] { nodes.filter { $0.votesOnCatalog == true }.map { NodeID($0.id) } }
 
@@ -79,6 +89,8 @@ extension StatusDocument {
 
 extension StatusDocument.Table {
   package var qualifiedName: String { Self.qualifiedName(schema, name) }
+
+  var rowPlacement: RowPlacement? { placement.flatMap { try? RowPlacement(JSONValue.parse($0)) } }
 
   /// The first dot ends the schema. So a schema with a dot in its name stands in quotes, as in SQL.
   static func qualifiedName(_ schema: String, _ name: String) -> String {

@@ -102,24 +102,26 @@ struct YAMLReader {
   }
 
   /// The same value as JSON. What stands in quotes is a string.
-  func json(_ node: Yams.Node) throws(ConfigurationError) -> JSONValue {
+  /// - Parameter keepsTexts: whether all other scalars are strings too, so that `007` keeps its zeros.
+  func json(_ node: Yams.Node, keepsTexts: Bool = false) throws(ConfigurationError) -> JSONValue {
     if let mapping = node.mapping {
       var members: [JSONValue.Member] = []
       for (key, value) in mapping {
         guard let name = key.scalar?.string else { throw error(key, "a name is expected") }
-        members.append(JSONValue.Member(name: name, value: try json(value)))
+        members.append(JSONValue.Member(name: name, value: try json(value, keepsTexts: keepsTexts)))
       }
       return .object(members)
     }
     if let sequence = node.sequence {
       var elements: [JSONValue] = []
-      for element in sequence { elements.append(try json(element)) }
+      for element in sequence { elements.append(try json(element, keepsTexts: keepsTexts)) }
       return .array(elements)
     }
     guard let scalar = node.scalar else { throw error(node, "a value is expected") }
     guard scalar.style == .plain || scalar.style == .any else { return .string(scalar.string) }
     switch scalar.string {
     case "", "~", "null": return .null
+    case _ where keepsTexts: return .string(scalar.string)
     case "true": return .bool(true)
     case "false": return .bool(false)
     default: return Int(scalar.string).map { .number("\($0)") } ?? .string(scalar.string)

@@ -71,7 +71,7 @@ extension ExpressionBinder {
   /// Of a partitioned table the partition's.
   package mutating func tableOID(of source: TableSource, at location: Int?) -> Expression {
     context.roles.targetReads.note(read: source.scope.columns[0])
-    guard let position = source.table.partitionPosition else {
+    guard let position = source.table.declaredPartitionPosition else {
       return nulled(
         .constant(.oid(source.table.id.rawValue), SQLType(.oid)), withoutRowOf: source.scope, [], at: location)
     }

@@ -51,7 +51,7 @@ extension StatementBinder {
       let isProposed = arbiter.hasPrimaryKey && place == table.columns.count + assignment.column
       return place != assignment.column && !isProposed
     }
-    let partitionKey = context.catalog.allPartitionKeyPositions(of: table)
+    let partitionKey = table.regionalRule?.positions ?? context.catalog.allPartitionKeyPositions(of: table)
     if !bound.contains(where: { partitionKey.contains($0.column) }) {
       bound.removeAll { $0.column == table.partitionPosition }
     }

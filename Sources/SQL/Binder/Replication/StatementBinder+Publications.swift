@@ -20,7 +20,7 @@ extension StatementBinder {
   /// The plan does not tell which partitions will change. The stream has whole old rows for those that lack an identity.
   private func require(_ action: PublicationDescriptor.Actions, of table: TableDescriptor) {
     let catalog = context.catalog
-    let leaves = table.partitioning == nil ? [table] : catalog.partitions(of: table).filter { !$0.isDivided }
+    let leaves = table.isDivided ? catalog.partitions(of: table).filter { !$0.isDivided } : [table]
     var first: SQLError?
     for leaf in leaves {
       guard let refusal = catalog.refusal(to: action, leaf) else { return }

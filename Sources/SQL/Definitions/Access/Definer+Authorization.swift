@@ -227,7 +227,11 @@ extension Definer {
 
   /// - Parameter name: nil for `default_tablespace`.
   private func requireTablespace(_ name: String?) throws(SQLError) {
-    guard let id = try? tablespace(named: name), id != databaseTablespace else { return }
+    if let id = try? tablespace(named: name) { try requireTablespace(id) }
+  }
+
+  func requireTablespace(_ id: TableID) throws(SQLError) {
+    guard id != databaseTablespace else { return }
     try rights.require(.create, on: shown(catalog.tablespaceObject(id)))
   }
 

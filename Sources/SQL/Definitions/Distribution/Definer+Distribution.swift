@@ -26,11 +26,12 @@ extension Definer {
     guard !table.isTemporary else { throw .unsupported("distributing a temporary table") }
     guard case .hash(let column, var tabletCount, let colocation) = distribution else {
       let tablespace = try await referenceTablespace()
-      for object in [table] + catalog.partitions(of: table) {
+      for object in [table] + catalog.partitions(below: table) {
         try await setTablespace(of: object, to: tablespace, changes)
       }
       return try await changes.adjustProxyLocks(of: table.id)
     }
+    guard !table.isRegional else { throw .unsupported("distributing a regional table") }
     let position = try table.requirePosition(of: column)
     try KeyEncoder.requireOrder(of: table.columns[position].type)
     guard table.partitioning == nil else { return try await keepTogether(position, in: table) }
@@ -95,7 +96,7 @@ extension Definer {
   func commentWithSharding(_ comment: CommentSyntax) async throws(SQLError) -> Bool {
     guard comment.type == .table, let parts = comment.text.map(DumpedSharding.parts), let sharding = parts.sharding,
       let found = bindingContext().object(comment.relation), found.isTable, found.syntaxType == .table,
-      found.partitioning == nil, let script = try? SQLParser.parse(sharding)
+      !found.isDivided, let script = try? SQLParser.parse(sharding)
     else { return false }
     try requireUpgradedCluster(for: "dumps of sharded tables")
     let changes = try schemaChanges("COMMENT", isOneStep: false)
@@ -117,6 +118,7 @@ extension Definer {
           constraintName: table.primaryKey.constraintName, hashColumnCount: 1, columns: table.primaryKey.columns)
       }
     }
+    try await RegionalDefiner(definer: self).settle(around: found.id, changes)
     return true
   }
 

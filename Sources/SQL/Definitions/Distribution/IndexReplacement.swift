@@ -91,6 +91,9 @@ struct IndexReplacement {
       table.indexes.insert(moved, at: place)
       table.passPartPlace(from: old.relation, in: held, to: twin)
       table.indexes[place].name = old.name
+      for (place, key) in (table.regionalRule?.numberedKeys ?? []).enumerated() where key.index == old.relation {
+        table.partitioning?.regional?.numberedKeys[place].index = twin
+      }
       (table.indexes[place].isConstraint, table.indexes[place].isPrimaryKey) = (old.isConstraint, old.isPrimaryKey)
       (table.partIDs, table.comments) = (held.partIDs, held.comments)
       if held.traits.replicaIdentity == .index(old.relation.rawValue) {

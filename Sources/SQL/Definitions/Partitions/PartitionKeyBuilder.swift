@@ -127,13 +127,20 @@ extension TableBuilder {
         "a hashed key of a partitioned table", hint: "Leave HASH out: the partitions spread the rows.",
         at: syntax.location)
     }
-    let position = table.columns.count
-    table.columns.append(
-      ColumnDescriptor(
-        id: UInt16(position + 1), name: Partitioning.columnName, type: Partitioning.columnType, isNotNull: true,
-        defaultValue: .generated(.constant(.null, Partitioning.columnType), sql: ""), isHidden: true))
-    table.primaryKey.columns.insert(KeyColumn(column: position, descending: false), at: 0)
+    table.addPartitionColumn()
     return partitioning
+  }
+}
+
+extension TableDescriptor {
+  /// Puts the hidden column with the number of a row's partition in front of the key.
+  mutating func addPartitionColumn() {
+    let position = columns.count
+    columns.append(
+      ColumnDescriptor(
+        id: nextColumnID, name: Partitioning.columnName, type: Partitioning.columnType, isNotNull: true,
+        defaultValue: .generated(.constant(.null, Partitioning.columnType), sql: ""), isHidden: true))
+    primaryKey.columns.insert(KeyColumn(column: position, descending: false), at: 0)
   }
 }
 
@@ -141,6 +148,10 @@ extension ConstraintBuilder {
   /// The index of a partitioned table is divided as the table is.
   func ledByPartition(_ index: inout NewIndex) throws(SQLError) {
     guard let position = table.partitionPosition, index.keys.first?.column != position else { return }
+    if index.isUnique, table.isRegional {
+      if index.deferral.isDeferrable { throw .unsupported("a deferrable unique key of a regional table") }
+      index.method = .btree(index.method, of: index.keys, isGlobal: true)
+    }
     if index.isUnique, index.method?.isGlobal != true {
       try table.requirePartitionKeys(
         context.catalog.partitionings(below: table), among: index.keys.compactMap(\.column), "UNIQUE")

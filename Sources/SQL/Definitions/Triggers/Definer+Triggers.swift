@@ -1,4 +1,5 @@
 import Binder
+import CatalogChanges
 import Keys
 import Schema
 import Syntax
@@ -110,7 +111,7 @@ extension Definer {
     disabled isDisabled: Bool, of object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
     if object.partition != nil { try rights.requireSuperuser(to: "enable or disable the triggers of a partition") }
-    if object.partition != nil || object.partitioning != nil {
+    if object.partition != nil || object.isDivided {
       let table = try await changes.lock(try changes.table(of: object).id)
       let below = changes.catalog.partitions(below: try changes.table(object.id))
       if isOnly, isDisabled, !below.isEmpty {
@@ -221,8 +222,8 @@ extension Definer {
 
 extension SchemaChanges {
   /// Adds a foreign key that was dropped for a step of the transaction. It stays disabled where it was.
-  func addAgain(_ key: ForeignKey, from user: TableID, to referenced: TableDescriptor) async throws(SQLError) {
-    try await change(.alterTable(user, .addForeignKey(key.definition(to: referenced))))
+  func addAgain(_ key: ForeignKey, as definition: NewForeignKey, from user: TableID) async throws(SQLError) {
+    try await change(.alterTable(user, .addForeignKey(definition)))
     try await changeEnabledObjects(ofKey: key.name, in: user) { enabled in
       enabled.referring.removeAll { !key.enabledIn.referring.contains($0) }
       enabled.referenced.removeAll { !key.enabledIn.referenced.contains($0) }

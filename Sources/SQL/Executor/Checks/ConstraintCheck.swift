@@ -40,7 +40,7 @@ package struct ConstraintCheck {
   }
 
   private func run() async throws(SQLError) -> Result {
-    var constraints = Array([notNulls, domains, checks, foreignKeys, globalKeys, try exclusions()].joined())
+    var constraints = Array([notNulls, domains, checks, foreignKeys, parents, globalKeys, try exclusions()].joined())
     var result = Result()
     if constraints.isEmpty { return result }
     try await snapshot.scan(table) { rows throws(SQLError) in
@@ -123,6 +123,18 @@ package struct ConstraintCheck {
         try await snapshot.violations(of: key, by: rows, in: table).map { $0.detail ?? $0.message }
       }
     }
+  }
+
+  private var parents: [Constraint] {
+    guard table.regionalRule?.alignedFrom != nil, let key = table.parentKey else { return [] }
+    let rule = Constraint(title: "the placement with \"\(key.name)\"") { rows throws(SQLError) in
+      let numbers = try await ReferencedKeys(of: key, on: table, in: snapshot.catalog)
+        .partitions(referredToBy: rows, reading: snapshot.rows)
+      return zip(rows, numbers).filter { $1 != nil && $1 != table.partitionNumber(of: $0) }.map { row, _ in
+        "\(table.shownKey(key.columns, key.values(in: row), in: snapshot.catalog)) lies in another region."
+      }
+    }
+    return [rule]
   }
 
   private var globalKeys: [Constraint] {

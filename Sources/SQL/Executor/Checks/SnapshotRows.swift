@@ -53,7 +53,13 @@ package struct SnapshotRows {
   {
     let keys = try ReferencedKeys(of: key, on: table, in: catalog)
     let references = References(of: rows, by: keys)
-    let found = try await KeyValueTransaction(transaction, deadline: deadline).present(references.keys, in: keys.target)
+    let found: [[UInt8]]
+    if keys.partitionNumbers == nil {
+      found = try await KeyValueTransaction(transaction, deadline: deadline).present(references.keys, in: keys.target)
+    } else {
+      let numbers = try await keys.partitions(referredToBy: rows, reading: self.rows)
+      found = references.keys { numbers[$0] != nil }
+    }
     return references.missing(from: SmallSet(found)).map { $0.error ?? keys.missing(for: rows[$0.index]) }
   }
 }

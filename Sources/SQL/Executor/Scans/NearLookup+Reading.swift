@@ -5,9 +5,24 @@ import Plan
 import Schema
 import Values
 
+extension NearPremises {
+  /// - Parameter scattered: of the statement's transaction.
+  package func hold(for executor: Executor, scattered: ScatteredRows?) async throws(SQLError) -> Bool {
+    if let alignedFrom {
+      guard scattered?.isEmpty ?? true, let transaction = executor.transaction, alignedFrom <= transaction.earliestRead
+      else { return false }
+    }
+    for condition in conditions {
+      guard case .bool(true)? = try? condition.evaluate(row: [], executor.evaluation) else { return false }
+    }
+    for lookup in lookups where try await !lookup.findsAll(by: executor) { return false }
+    return true
+  }
+}
+
 extension NearLookup {
   /// Whether each of its values has a visible row in the statement's snapshot, which it takes.
-  package func findsAll(by executor: Executor) async throws(SQLError) -> Bool {
+  fileprivate func findsAll(by executor: Executor) async throws(SQLError) -> Bool {
     guard let transaction = executor.transaction, let (keys, valueCount) = entries(executor.evaluation),
       (try? executor.requireReadable(key.index)) != nil
     else { return false }

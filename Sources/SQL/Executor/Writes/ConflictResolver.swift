@@ -91,6 +91,7 @@ final class ConflictResolver {
   private var names: [String] { compiled.names }
   private var hasDeferrableKey: Bool { compiled.hasDeferrableKey }
 
+  /// - Parameter rows: as the writer has `placed` them.
   func store(_ rows: [Row]) async throws(SQLError) {
     if rows.count > 1, writer.windowRows > 1, !hasDeferrableKey, !hasParts || update == nil {
       let (mark, lockedAt) = (store.keyValues.mark(), writer.foreignWriteCount)
@@ -238,7 +239,8 @@ final class ConflictResolver {
     guard inAllPartitions, arbiter.hasGlobalKey else { return (near, [:]) }
     var free: [Row] = []
     for row in rows where try !near.hasKey(of: row) { free.append(row) }
-    let rivals = try await arbiter.globalClaims(of: free).rivals(.waiting, in: store.keyValues)
+    let claims = try arbiter.globalClaims(of: free)
+    let rivals = try await (store.spared?.judge(claims).claims ?? claims).rivals(.waiting, in: store.keyValues)
     return (rivals.isEmpty ? near : try await conflicts(of: rows, rivals, seeing: .newest, mayWait: mayWait), rivals)
   }
 

@@ -8,7 +8,7 @@ import Values
 ///
 /// A writer stores its entries, and then probes for their rivals. So of two writers of one value, at least one meets the other.
 struct GlobalClaims {
-  private var claims: [(key: GlobalKey, entries: [Row])] = []
+  private var claims: [(key: GlobalKey, entries: [Row], rows: [Row])] = []
 
   /// A leader ends waits with its next tick, so shorter times would not differ.
   private static let firstWaitMillisecondsMax: UInt64 = 200
@@ -24,22 +24,41 @@ struct GlobalClaims {
       if let entry = try maker.entry(for: row), let identity = try key.identity(of: entry) { kept.insert(identity) }
     }
     var entries: [Row] = []
+    var claimants: [Row] = []
     for row in rows {
       guard let entry = try maker.entry(for: row), let identity = try key.identity(of: entry) else { continue }
-      if kept.remove(identity) == nil { entries.append(entry) }
+      guard kept.remove(identity) == nil else { continue }
+      entries.append(entry)
+      claimants.append(row)
     }
-    if !entries.isEmpty { claims.append((key, entries)) }
+    if !entries.isEmpty { claims.append((key, entries, claimants)) }
+  }
+
+  func filter(_ isKept: (IndexDescriptor, Row) -> Bool) -> GlobalClaims {
+    GlobalClaims(
+      claims: claims.compactMap { key, entries, rows in
+        let places = rows.indices.filter { isKept(key.index, rows[$0]) }
+        return places.isEmpty ? nil : (key, places.map { entries[$0] }, places.map { rows[$0] })
+      })
   }
 
   /// - Parameter write: stores the batch. It runs again after a rollback.
   /// - Throws: 23505 where an entry has a rival.
-  func make(in keyValues: KeyValueTransaction, by write: () async throws(SQLError) -> Void) async throws(SQLError) {
+  func make(
+    in keyValues: KeyValueTransaction, sparing spared: SparedProbes?, by write: () async throws(SQLError) -> Void
+  )
+    async throws(SQLError)
+  {
     var attempt: UInt64 = 0
     while true {
       let mark = keyValues.mark()
       try await write()
+      let verdict = spared?.judge(self)
+      if let verdict { try await spared?.raiseMarks(of: verdict) }
       do throws(SQLError) {
-        if let refusal = try await refusal(Self.probe(attempt, of: keyValues.base.id), in: keyValues) { throw refusal }
+        let probe = Self.probe(attempt, of: keyValues.base.id)
+        if let refusal = try await (verdict?.claims ?? self).refusal(probe, in: keyValues) { throw refusal }
+        if let verdict { spared?.settle(verdict) }
         return
       } catch {
         guard error.state == .lockNotAvailable else { throw error }
@@ -62,7 +81,7 @@ struct GlobalClaims {
   /// The error for the first entry that has a rival.
   func refusal(_ probe: KeyProbe, in keyValues: KeyValueTransaction) async throws(SQLError) -> SQLError? {
     let found = try await rivals(probe, in: keyValues)
-    for (key, entries) in claims {
+    for (key, entries, _) in claims {
       guard let entry = try key.duplicates(among: entries, meeting: found[key.relation.id] ?? []).first else {
         continue
       }

@@ -12,7 +12,7 @@ final class RowConstraints: Sendable {
 
   /// - Parameter assigned: set where the other columns keep their values.
   init(_ table: TableDescriptor, assigned: [Int]? = nil) {
-    (self.table, partitionPosition, rules) = (table, table.partitionPosition, RowRules(table))
+    (self.table, partitionPosition, rules) = (table, table.declaredPartitionPosition, RowRules(table))
     generated = table.columns.enumerated().compactMap { position, column in
       guard case .generated(let value, _)? = column.defaultValue, assigned?.contains(position) ?? true else {
         return nil

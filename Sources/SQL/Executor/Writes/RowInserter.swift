@@ -100,7 +100,9 @@ package final class RowInserter: @unchecked Sendable {
         try openWriter(
           executor.transaction == nil ? try await executor.inTransaction() : executor, hasOneRow: hasOneRow)
       }
-    if let conflicts { return try await conflicts.store(rows) }
+    if let conflicts {
+      return try await conflicts.store(writer.hasPlacedInserts ? try await writer.placed(rows) : rows)
+    }
     for row in rows {
       writer.add(RowChange(old: nil, new: row), by: insert)
       if writer.isFull { try await writer.flush() }
@@ -127,6 +129,7 @@ package final class RowInserter: @unchecked Sendable {
     let mayMeetRowTwice = update != nil && !hasOneRow
     writer.changedKeys = try executor.writingStatement.changedKeys(in: compiled.table.id, isNeeded: mayMeetRowTwice)
     guard let clause = compiled.conflicts else { return writer }
+    writer.hasPlacedInserts = store.writes.isRegional
     conflicts = try ConflictResolver(clause, insert: insert, update: update, writer, store, executor)
     return writer
   }

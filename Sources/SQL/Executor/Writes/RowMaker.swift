@@ -20,10 +20,12 @@ package struct RowMaker: Sendable {
     fileprivate let sharesSequence: Bool
     /// Set for a table without a primary key.
     fileprivate let hasRowIDs: Bool
+    fileprivate let generatedKeys: [GeneratedKey]
 
     init(_ table: TableDescriptor, subqueries: [PhysicalSubquery]) {
       self.table = table
       self.subqueries = subqueries
+      generatedKeys = table.generatedKeys
       hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)
       let sequences = table.columns.flatMap { $0.insertedDefault == nil ? [] : ColumnSource(defaultOf: $0).sequences }
       sharesSequence = sequences.count > 1 && Set(sequences).count < sequences.count
@@ -65,6 +67,7 @@ package struct RowMaker: Sendable {
       }
       rows.append(row)
     }
+    defer { if !compiled.generatedKeys.isEmpty { note(zip(rows, sources)) } }
     if mayWait.isEmpty { return rows }
     var order: [Int]?
     if areOfList, let first = sources.first {
@@ -112,7 +115,14 @@ package struct RowMaker: Sendable {
         rows[index][column] = value
       }
     }
+    if !compiled.generatedKeys.isEmpty { note(rows.lazy.map { ($0, sources) }) }
     return rows
+  }
+
+  private func note(_ made: some Sequence<(Row, [ColumnSource])>) {
+    for (row, sources) in made {
+      executor.writing?.generated?.note(row, madeFrom: sources, for: compiled.generatedKeys)
+    }
   }
 
   /// - Parameter comesLater: says of a column and its source whether that stays NULL for now.

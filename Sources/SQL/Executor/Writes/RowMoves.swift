@@ -52,7 +52,7 @@ package final class RowMoves: @unchecked Sendable {
   {
     guard let old = change.old, !change.keeps(table.keyPositions) else { return }
     precondition(began < written, "a row has moved without a write")
-    let staysInPartition = table.partitionPosition.map { change.keeps([$0]) } ?? true
+    let staysInPartition = table.declaredPartitionPosition.map { change.keeps([$0]) } ?? true
     let key = staysInPartition ? change.new.map { new in table.keyPositions.map { new[$0] } } : nil
     let former = try table.documentKey(for: old)
     moves[former, default: []].append(Move(began: began, written: written, key: key))

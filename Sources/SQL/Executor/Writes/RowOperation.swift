@@ -60,6 +60,7 @@ final class RowOperation {
       }
       : steps.reactions
     isStored = table.isStored
+    if steps.generatesKeys, statement.generated == nil { statement.generated = GeneratedValues() }
     actionOwner = isAction ? table.access.owner : nil
     self.checks = checks.map { ($0.subject, RowProgram($0.program, executor), $0.error) }
   }
@@ -128,7 +129,7 @@ final class RowOperation {
   }
 
   func changesPartition(_ change: RowChange) -> Bool {
-    kind == .update && table.partitionPosition.map { !change.keeps([$0]) } == true
+    kind == .update && table.declaredPartitionPosition.map { !change.keeps([$0]) } == true
   }
 
   /// Whether a foreign key takes a change for a delete of the row that it refers to.
@@ -178,7 +179,7 @@ final class RowOperation {
     -> RowChange?
   {
     var change = given
-    let (evaluation, place) = (executor.evaluation, table.partitionPosition)
+    let (evaluation, place) = (executor.evaluation, table.declaredPartitionPosition)
     if var new = change.new {
       for position in new.indices where table.columns[position].isGenerated && !table.columns[position].isHidden {
         new[position] = .null
@@ -199,7 +200,7 @@ final class RowOperation {
   }
 
   private func requirePartition(of old: Row, for new: Row) throws(SQLError) {
-    guard let place = table.partitionPosition, !new[place].isIdentical(to: old[place]) else { return }
+    guard let place = table.declaredPartitionPosition, !new[place].isIdentical(to: old[place]) else { return }
     throw SQLError(
       .featureNotSupported, "invalid ON UPDATE specification",
       detail: "The result tuple would appear in a different partition than the original tuple.")
@@ -209,7 +210,7 @@ final class RowOperation {
     async throws(SQLError) -> RowChange?
   {
     var change = given
-    let place = operation == .insert ? table.partitionPosition : nil
+    let place = operation == .insert ? table.declaredPartitionPosition : nil
     var hasLeft = false
     for trigger in triggers
     where trigger.operations.contains(operation) && trigger.applies(to: given.old ?? given.new, of: table) {

@@ -53,6 +53,8 @@ final class RowSteps: Sendable {
   let checksKeys: Bool
   /// Whether its rows may have keys that other rows refer to.
   let followsReferencedKeys: Bool
+  /// Whether it inserts into a table with `generatedKeys`.
+  let generatesKeys: Bool
   /// How it locks a stored row, unless the new values change a key.
   let strength: RowLockStrength
 
@@ -117,6 +119,7 @@ final class RowSteps: Sendable {
     conditionsCallFunctions = fired.contains { !$0.functionsOfCondition.isEmpty }
     checksKeys = reactions.contains { $0.referring != nil }
     followsReferencedKeys = reactions.contains(where: \.isOfReferencedKey)
+    generatesKeys = operation == .insert && !table.generatedKeys.isEmpty
     strength = operation == .update && !namesKey ? .noKeyUpdate : .update
   }
 }

@@ -11,6 +11,8 @@ struct RowStore: Sendable {
 
   let writes: TableWrites
   let keyValues: KeyValueTransaction
+  /// Nil where each new value of a global key is probed.
+  var spared: SparedProbes?
 
   var table: TableDescriptor { writes.table }
 
@@ -54,13 +56,13 @@ struct RowStore: Sendable {
   /// Writes a batch that takes values of global keys.
   private func claim(_ own: TableWrites.Writes, ofOneRow: Bool) async throws(SQLError) {
     precondition(own.excluded.isEmpty, "a partitioned table has an exclusion constraint")
-    try await own.global.make(in: keyValues) { () throws(SQLError) in
+    try await own.global.make(in: keyValues, sparing: spared) { () throws(SQLError) in
       let mark = keyValues.mark()
       do throws(SQLError) { try await keyValues.write(own.batch) } catch {
         let earlier = own.global.before(error.constraint, of: table)
         guard error.state == .uniqueViolation, ofOneRow, !earlier.isEmpty else { throw error }
         try await keyValues.rollback(to: mark)
-        throw try await earlier.refusal(.waiting, in: keyValues) ?? error
+        throw try await (spared?.judge(earlier).claims ?? earlier).refusal(.waiting, in: keyValues) ?? error
       }
     }
   }

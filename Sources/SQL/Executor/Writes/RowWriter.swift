@@ -34,6 +34,8 @@ final class RowWriter {
   /// Set where the command is known to have one row.
   var hasOneRow = false
   let windowRows: Int
+  /// Set where the caller has `placed` the rows that it inserts.
+  var hasPlacedInserts = false
   /// Where the command began.
   var beginning: SavepointMark
 
@@ -41,6 +43,7 @@ final class RowWriter {
   private let statement: WritingStatement
   private let output: WriteOutput?
   private let operations: [RowOperation]
+  private let placer: RowPlacer?
   /// Whether a refused claim may wait for the command's last row.
   private let holdsClaims: Bool
   /// Whether nothing but this command's rows changes until its events run.
@@ -71,7 +74,11 @@ final class RowWriter {
     (self.table, self.operations, self.output, self.executor, self.statement) = (
       table, operations, output, executor, statement
     )
-    store = table.isStored ? try RowStore(table, keyValues) : nil
+    var store = table.isStored ? try RowStore(table, keyValues) : nil
+    let isRegional = store?.writes.isRegional == true
+    if isRegional { store?.spared = try SparedProbes(in: table, executor) }
+    placer = isRegional ? try RowPlacer(for: table, executor) : nil
+    self.store = store
     let isRowByRow = statement.isRowByRow || operations.contains(where: \.steps.callsBetweenRows)
     windowRows = isRowByRow && !takesWindows ? 1 : executor.limits.queriedBatchRows
     self.holdsClaims = holdsClaims
@@ -155,9 +162,23 @@ final class RowWriter {
 
   func discard() { (window, windowBytes) = ([], 0) }
 
+  /// New rows with the numbers of their partitions, which their keys begin with.
+  func placed(_ rows: [Row]) async throws(SQLError) -> [Row] {
+    guard let placer else { return rows }
+    return try await placer.placed(rows.map { RowChange(old: nil, new: $0) }).compactMap(\.new)
+  }
+
+  private func place(_ entries: inout ArraySlice<Entry>, by placer: RowPlacer) async throws(SQLError) {
+    let places = entries.indices.filter { !hasPlacedInserts || entries[$0].change.old != nil }
+    for (place, change) in zip(places, try await placer.placed(places.map { entries[$0].change })) {
+      entries[place].change = change
+    }
+  }
+
   func flush() async throws(SQLError) {
     var entries = window[...]
     discard()
+    if let placer { try await place(&entries, by: placer) }
     while !entries.isEmpty {
       let part = mayPassKeys && held == nil ? Self.deletesAndFollowers(among: entries) : entries
       try await write(part, .all)
@@ -176,10 +197,11 @@ final class RowWriter {
   /// - Returns: the refusal. None of the rows is written then.
   func attemptFlush(mayWait: Bool = true) async throws(SQLError) -> SQLError? {
     precondition(held == nil, "held claims would not refuse these rows")
-    let entries = window
+    var entries = window[...]
     discard()
+    if let placer { try await place(&entries, by: placer) }
     if let refusal = try await attempt(entries.compactMap(\.unwritten), .all, mayWait: mayWait) { return refusal }
-    try await follow(entries[...], areClaimed: true)
+    try await follow(entries, areClaimed: true)
     return nil
   }
 
@@ -338,6 +360,9 @@ final class RowWriter {
     var start = entries.startIndex
     writtenCount += entries.count
     let written = lastWrite
+    if let followed = store?.writes.columnsOfParent, !followed.isEmpty {
+      for entry in entries { statement.deferred.scattered.note(entry.change, of: table, followed: followed) }
+    }
     while start < entries.endIndex {
       let operation = entries[start].operation
       let run = entries[start...].prefix { $0.operation === operation }
@@ -412,6 +437,8 @@ final class RowWriter {
     guard executor.settings.optimizes, let store, let operation = entries.first?.operation, operation.steps.checksKeys
     else { return nil }
     return CheckAhead(entries.map(\.change), of: operation, store) { place, referenced, checks in
+      // The parent of a stray row may have come since, in another region.
+      if placer != nil, !statement.deferred.scattered.isEmpty { return false }
       // The early lock of a deferred key shows: a transaction that deletes the key waits, and then fails in this one's place.
       if statement.deferred.defers(operation.reactions[place]) {
         return statement.deferred.isCrowded(with: writtenCount)

@@ -77,6 +77,9 @@ final class TableWrites: Sendable {
   /// Those of its key, its indexes and its foreign keys.
   let followedColumns: [Int]
   let hasStableChecks: Bool
+  let isRegional: Bool
+  /// Where the rows of other tables lie with its own: the columns that they refer to, and that of the partition's number.
+  let columnsOfParent: [Int]
 
   /// Made once for each catalog, where that has the same table.
   /// - Throws: 40001 where an index is gone.
@@ -97,6 +100,9 @@ final class TableWrites: Sendable {
     (self.table, keyPositions) = (table, table.keyPositions)
     lockingColumns = table.lockingColumns
     hasStableChecks = table.hasStableChecks
+    isRegional = table.isRegional
+    let referenced = catalog.followers(of: table).flatMap(\.key.referencedColumns)
+    columnsOfParent = referenced.isEmpty ? [] : referenced + [table.keyPositions[0]]
     followedColumns = keyPositions + indexes.flatMap(\.columns) + table.foreignKeys.flatMap(\.columns)
   }
 
@@ -105,7 +111,7 @@ final class TableWrites: Sendable {
 
   /// Streams send such a move as an update, and any other one as a delete and an insert.
   private func movesInPartition(_ change: RowChange) -> Bool {
-    moves(change) && table.partitionPosition.map { change.keeps([$0]) } ?? true
+    moves(change) && table.declaredPartitionPosition.map { change.keeps([$0]) } ?? true
   }
 
   /// Whether an update conflicts with `FOR KEY SHARE`.

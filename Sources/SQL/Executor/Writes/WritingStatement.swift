@@ -39,6 +39,8 @@ package final class WritingStatement: @unchecked Sendable {
   package var skipsStatementTriggers = false
   /// Those of the session's open cursors.
   let moves: [RowMoves]
+  /// Nil unless it inserts into a regional table.
+  var generated: GeneratedValues?
   /// Whether each row is written before the next one is computed.
   private(set) var isRowByRow: Bool
   /// Whether it has several parts that read or write.

@@ -35,7 +35,6 @@ extension FunctionID {
   fileprivate static let timeID = FunctionID(15_900)
   fileprivate static let anonymousTimeID = FunctionID(15_901)
   fileprivate static let md5ID = FunctionID(15_902)
-  fileprivate static let randomID = FunctionID(15_903)
   fileprivate static let sha1ID = FunctionID(15_904)
   fileprivate static let noID = FunctionID(15_905)
   fileprivate static let dnsSpace = FunctionID(15_906)

@@ -85,7 +85,7 @@ struct CarriedPartitionKeys {
 }
 
 extension Relation.Join {
-  fileprivate var dropsRowsWithoutPartner: Bool { if case .semi = type { true } else { type.isInner } }
+  var dropsRowsWithoutPartner: Bool { if case .semi = type { true } else { type.isInner } }
 }
 
 extension Relation {

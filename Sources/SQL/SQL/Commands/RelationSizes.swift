@@ -35,7 +35,8 @@ final class RelationSizes {
         // The index of a primary key is the table itself, and system relations take no room.
         return session.names.isVisible(relation: oid) == nil ? .null : .int8(0)
       }
-      let own: Set<TableID> = function == .indexes ? [] : [relation.id]
+      let regions = relation.isRegional ? session.catalog.partitions(of: relation).map(\.id) : []
+      let own: Set<TableID> = function == .indexes ? [] : Set([relation.id] + regions)
       let indexes = function == .indexes || function == .total ? relation.indexes.map(\.relation) : []
       let counted = own.union(indexes)
       return await size(session, where: counted.contains)

@@ -27,7 +27,7 @@ final class TriggerCalls: @unchecked Sendable {
       (table, version, trigger) = (event.table.id, event.table.version, event.trigger.name)
       (owner, operation, actionOwner) = (event.trigger.owner?.partition, event.operation, event.actionOwner)
       self.isCondition = isCondition
-      if let place = event.table.partitionPosition,
+      if let place = event.table.declaredPartitionPosition,
         case .int2(let number)? = (event.change.old ?? event.change.new)?[place]
       {
         partition = number
@@ -61,12 +61,12 @@ final class TriggerCalls: @unchecked Sendable {
       var row = event.change.new ?? event.change.old
     else { return nil }
     var isChanged = frame.hasAssignedToNew
-    let isPartitioned = event.table.partitioning != nil
+    let isPartitioned = event.table.isDivided
     for (position, value) in zip(function.layout.positions, result.values) {
       isChanged = isChanged || isPartitioned && !row[position].isIdentical(to: value)
       row[position] = value
     }
-    if isChanged, event.operation == .insert, let place = event.table.partitionPosition { row[place] = .null }
+    if isChanged, event.operation == .insert, let place = event.table.declaredPartitionPosition { row[place] = .null }
     return row
   }
 

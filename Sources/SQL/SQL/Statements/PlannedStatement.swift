@@ -26,7 +26,7 @@ final class PlannedStatement: Sendable {
   let leaderQuery: LeaderQuery?
   /// The plan for executions that find their rows in this node's region, and what that one relies on.
   let near: PlannedStatement?
-  let nearLookups: [NearLookup]
+  let nearPremises: NearPremises
   let planningNanoseconds: UInt64
   private let knownKeys = Mutex<(catalogVersion: UInt64, keys: [KeyRange])?>(nil)
   private let hasPartitions = Mutex<Bool?>(nil)
@@ -38,7 +38,7 @@ final class PlannedStatement: Sendable {
     nanoseconds: UInt64
   ) {
     self.near = near.map { PlannedStatement($0, of: bound, near: nil, in: context, nanoseconds: nanoseconds) }
-    nearLookups = statement.nearLookups
+    nearPremises = statement.nearPremises
     plan = statement.plan
     place = statement.place
     planningNanoseconds = nanoseconds
@@ -49,7 +49,9 @@ final class PlannedStatement: Sendable {
     let isOneWrite = context.optimizes && plan.slots.isEmpty && (explained ?? plan).isOneWrite(in: context.catalog)
     writesInSteps = plan.changesRows && CompiledWrites.of(plan).takesSteps(in: context.catalog)
     // A home makes its own plan, which a snapshot of one region would not cover.
-    homeKey = context.optimizes && !isOneWrite && near == nil && nearLookups.isEmpty ? HomeKey(explained ?? plan) : nil
+    let mayGoHome = context.optimizes && !isOneWrite && near == nil && nearPremises.isEmpty
+    homeKey =
+      mayGoHome && !(explained ?? plan).changesRegionalRows(in: context.catalog) ? HomeKey(explained ?? plan) : nil
     if case .select(let query) = plan.body, let place {
       leaderQuery = LeaderQuery(query.tree, place, in: context.catalog)
     } else {
@@ -64,8 +66,9 @@ final class PlannedStatement: Sendable {
     if let last = knownKeys.withLock({ $0 }), last.catalogVersion == catalog.version { return last.keys }
     let scope = ReadScope(of: plan, in: catalog, context)
     let keys = scope.keys
-    if !nearLookups.isEmpty {
-      return (keys + nearLookups.flatMap { $0.entries(context)?.keys ?? [] }.compactMap(KeyRange.init(prefix:))).merged
+    if !nearPremises.isEmpty {
+      let entries = nearPremises.lookups.flatMap { $0.entries(context)?.keys ?? [] }
+      return (keys + entries.compactMap(KeyRange.init(prefix:))).merged
     }
     if scope.isFixed { knownKeys.withLock { $0 = (catalog.version, keys) } }
     return keys
@@ -80,12 +83,6 @@ final class PlannedStatement: Sendable {
       known = reads
       return reads
     }
-  }
-
-  /// Whether the plan is right for the snapshot of an execution.
-  func findsNearRows(for executor: Executor) async throws(SQLError) -> Bool {
-    for lookup in nearLookups where try await !lookup.findsAll(by: executor) { return false }
-    return true
   }
 
   /// Whether an execution of the query begins on the session's loop.
@@ -110,5 +107,14 @@ final class PlannedStatement: Sendable {
     else { return false }
     if case .table(_, let keys) = scan.access, keys.isPoints, !keys.hasSpan { return true }
     return locked?.limit != nil && tree.root.estimate.rows <= 100
+  }
+}
+
+extension PhysicalStatement {
+  /// Such a statement needs its session's node, and what its transaction knows of scattered rows.
+  fileprivate func changesRegionalRows(in catalog: CatalogSnapshot) -> Bool {
+    parts.compactMap(\.changedTable).contains { table in
+      [true, false].contains { catalog.tablesChanged(with: table, isDelete: $0).contains(where: \.isRegional) }
+    }
   }
 }

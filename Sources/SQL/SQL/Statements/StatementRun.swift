@@ -269,11 +269,12 @@ final class StatementRun {
     // the general one.
     let mayLookUp =
       if case .explain = execution.plan.body {
-        near.nearLookups.allSatisfy { $0.mayBeShown(to: session.rights) }
+        near.nearPremises.lookups.allSatisfy { $0.mayBeShown(to: session.rights) }
       } else {
-        !session.settings.isHomeRegionOnly || !near.nearLookups.contains(where: \.mayFindHiddenRows)
+        !session.settings.isHomeRegionOnly || !near.nearPremises.lookups.contains(where: \.mayFindHiddenRows)
       }
-    if mayLookUp, try await near.findsNearRows(for: execution.executor) {
+    let scattered = session.transaction?.deferred?.events.scattered
+    if mayLookUp, try await near.nearPremises.hold(for: execution.executor, scattered: scattered) {
       execution.follow(near)
     } else if !hasSnapshot {
       try await SnapshotChoice.begin(execution, planned, in: data, of: session)

@@ -37,6 +37,11 @@ package final class ConstraintJudge: Sendable {
 
   package var setup: [String] { tables.all.flatMap(\.definition) + wallets.definition }
 
+  /// Statements for Apus that spread the tables of `setup` over two tablespaces.
+  package func placements(in first: String, and second: String) -> [String] {
+    tables.placements(in: first, and: second)
+  }
+
   package var tally: Tally { state.withLock { $0 } }
 
   /// - Parameter client: below `clientCount`. Each has its own job.

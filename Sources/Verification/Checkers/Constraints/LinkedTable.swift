@@ -12,12 +12,15 @@ struct LinkedTable: Sendable {
   }
 
   let number: Int
+  private let isPartitioned: Bool
   private(set) var uniqueKeys: [[Column]] = []
   /// The unique keys that are not deferrable. Foreign keys and `ON CONFLICT` can name these.
   private(set) var immediateKeys: [[Column]] = []
   private(set) var reference: Reference?
   /// Whether the slots of two rows in a zone have to differ by 2 or more.
   private(set) var excludesSlots = false
+  /// Whether it can be a regional table.
+  var isPlaceable: Bool { !isPartitioned && !excludesSlots && uniqueKeys.count == immediateKeys.count }
   /// The statements that create and fill it.
   private(set) var definition: [String] = []
 
@@ -29,7 +32,7 @@ struct LinkedTable: Sendable {
   /// It refers to one of the earlier tables, or to itself.
   init(after earlier: [LinkedTable], maySplit: Bool, _ random: inout SeededGenerator) {
     number = earlier.count
-    let isPartitioned = random.oneIn(4)
+    isPartitioned = random.oneIn(4)
     let hasPrimaryKey = earlier.isEmpty || !random.oneIn(5)
     var parts = ["id int NOT NULL, code int, zone int NOT NULL DEFAULT 0, ref int DEFAULT 0"]
     parts.append("status int NOT NULL CHECK (status >= 0), slot int")

@@ -6,6 +6,17 @@ struct LinkedTables: Sendable {
     for _ in 0..<3 { all.append(LinkedTable(after: all, maySplit: maySplit, &random)) }
   }
 
+  /// Statements that make the tables regional. Each follows the one that it refers to, where it can.
+  func placements(in first: String, and second: String) -> [String] {
+    all.filter(\.isPlaceable).map { table in
+      var rule = #""by": "\#(table.number == 0 ? "status" : "id")", "\#(first)": [1, 3, 5], "otherwise": "\#(second)""#
+      if let reference = table.reference, reference.table != table.number, all[reference.table].isPlaceable {
+        rule = #""with": \#(reference.columns.map { "\($0)" })"#
+      }
+      return "ALTER TABLE \(table.name) SET (placement = '{\(rule)}')"
+    }
+  }
+
   /// One transaction, and then a look at all rows. A later write could repair what the transaction has broken.
   func script(_ random: inout SeededGenerator) -> SessionScript {
     var script = SessionScript()

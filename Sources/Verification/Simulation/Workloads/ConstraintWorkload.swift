@@ -10,7 +10,11 @@ import Values
 package final class ConstraintWorkload: Workload {
   package let tables: [NewTable] = []
   /// One transaction makes all tables.
-  package var setup: [String] { [judge.setup.joined(separator: "; ")] }
+  package var setup: [String] {
+    let placements = isRegional ? judge.placements(in: Places.names[0], and: Places.names[1]) : []
+    return (isRegional ? Places.definitions : []) + [(judge.setup + placements).joined(separator: "; ")]
+  }
+  private let isRegional: Bool
   package let clientCount = ConstraintJudge.clientCount
   private let scriptsPerClient: Int
   private let judge: ConstraintJudge
@@ -23,6 +27,7 @@ package final class ConstraintWorkload: Workload {
 
   package init(scale: Int, seed: UInt64) {
     scriptsPerClient = 8 * scale
+    isRegional = seed % 3 == 2
     judge = ConstraintJudge(seed: seed, walletCount: 40)
   }
 
@@ -64,7 +69,7 @@ package final class ConstraintWorkload: Workload {
   }
 
   package func verdict(read: (String) throws -> [Row]?) throws -> String? {
-    judge.tally.problems.first.map { "\($0)\nin the schema: \(judge.setup.joined(separator: ";\n"))" }
+    judge.tally.problems.first.map { "\($0)\nin the schema: \(setup.joined(separator: "; "))" }
   }
 
   package var tally: (operations: Int, unknown: Int) { state.withLock { ($0.operations, $0.unknown) } }

@@ -24,18 +24,15 @@ final class RegionAccounts: Sendable {
   private static let placeCount: UInt64 = 3
   private static let attach = "ALTER TABLE accounts ATTACH PARTITION guests"
 
-  static var schema: [String] {
-    let block = #"{"cloud": "sim", "region": "*", "zone": "*", "min_num_replicas": 3}"#
-    let rule = #"'{"num_replicas": 3, "placement_blocks": [\#(block)]}'"#
-    let table = """
-      CREATE TABLE accounts (place int8, id int8, code int8 UNIQUE WITH (global), tag int8, visits int8 DEFAULT 0,
-        PRIMARY KEY (id, place)) PARTITION BY LIST (place);
-      CREATE TABLE accounts_0 PARTITION OF accounts FOR VALUES IN (0);
-      CREATE TABLE accounts_1 PARTITION OF accounts FOR VALUES IN (1) TABLESPACE place_1;
-      CREATE TABLE accounts_2 PARTITION OF accounts FOR VALUES IN (2) TABLESPACE place_2;
-      INSERT INTO accounts SELECT g, g, g FROM generate_series(1, \(wandererCount)) g
-      """
-    return (1..<placeCount).map { "CREATE TABLESPACE place_\($0) WITH (replica_placement = \(rule))" } + [table]
+  static var schema: String {
+    """
+    CREATE TABLE accounts (place int8, id int8, code int8 UNIQUE WITH (global), tag int8, visits int8 DEFAULT 0,
+      PRIMARY KEY (id, place)) PARTITION BY LIST (place);
+    CREATE TABLE accounts_0 PARTITION OF accounts FOR VALUES IN (0);
+    CREATE TABLE accounts_1 PARTITION OF accounts FOR VALUES IN (1) TABLESPACE place_1;
+    CREATE TABLE accounts_2 PARTITION OF accounts FOR VALUES IN (2) TABLESPACE place_2;
+    INSERT INTO accounts SELECT g, g, g FROM generate_series(1, \(wandererCount)) g
+    """
   }
 
   init(scale: Int) { operationsPerClient = 12 * scale }
@@ -110,14 +107,6 @@ final class RegionAccounts: Sendable {
 
   private func note(_ problem: String) { state.withLock { $0.problem = $0.problem ?? problem } }
 
-  /// Half of the time, the statements in a block that stays open for a while.
-  private func lingering(_ sql: String, _ client: SimulatedClient) -> String {
-    if client.oneIn(2) { return sql }
-    let level = client.oneIn(3) ? (client.oneIn(2) ? "SERIALIZABLE" : "REPEATABLE READ") : "READ COMMITTED"
-    let end = client.oneIn(4) ? "ROLLBACK" : "COMMIT"
-    return "BEGIN ISOLATION LEVEL \(level); \(sql); SELECT pg_sleep(0.\(client.random(below: 6))); \(end)"
-  }
-
   private func place(_ client: SimulatedClient) -> UInt64 {
     client.random(below: Self.placeCount + (client.oneIn(2) ? 1 : 0))
   }
@@ -126,10 +115,6 @@ final class RegionAccounts: Sendable {
 
   private func step(_ client: SimulatedClient) -> String {
     "UPDATE accounts SET place = (place + \(1 + client.random(below: 2))) % \(Self.placeCount)"
-  }
-
-  private func one(of choices: [String], _ client: SimulatedClient) -> String {
-    choices[Int(client.random(below: UInt64(choices.count)))]
   }
 
   // MARK: Rows
@@ -143,14 +128,14 @@ final class RegionAccounts: Sendable {
       "\(start)); UPDATE accounts SET code = \(code) WHERE id = \(id)",
       "\(start), \(code)); \(step(client)) WHERE code = \(code)",
     ]
-    let sql = one(of: choices, client)
-    await run(lingering(sql, client), mayViolate: !sql.contains("ON CONFLICT"), client)
+    let sql = client.one(of: choices)
+    await run(client.lingering(sql), mayViolate: !sql.contains("ON CONFLICT"), client)
     state.withLock { $0.contested = max($0.contested, code + 1) }
   }
 
   private func move(_ client: SimulatedClient) async {
     let code = wanderer(client)
-    await expect(code, from: lingering("\(step(client)) WHERE code = \(code) RETURNING id", client), client)
+    await expect(code, from: client.lingering("\(step(client)) WHERE code = \(code) RETURNING id"), client)
   }
 
   private func lookUp(_ client: SimulatedClient) async {
@@ -161,7 +146,7 @@ final class RegionAccounts: Sendable {
       "UPDATE accounts SET visits = visits + 1 WHERE code = \(code) RETURNING id",
       "UPDATE accounts SET visits = visits + 1 WHERE code = \(code) AND id = \(code) RETURNING id",
     ]
-    for _ in 0..<2 { await expect(code, from: one(of: choices, client), client) }
+    for _ in 0..<2 { await expect(code, from: client.one(of: choices), client) }
   }
 
   private func claimTaken(as id: Int, _ client: SimulatedClient) async {
@@ -182,7 +167,7 @@ final class RegionAccounts: Sendable {
 
   private func tag(as id: Int, _ client: SimulatedClient) async {
     let tag = state.withLock(\.generation)
-    await run(lingering("INSERT INTO accounts VALUES (\(place(client)), \(id), NULL, \(tag))", client), client)
+    await run(client.lingering("INSERT INTO accounts VALUES (\(place(client)), \(id), NULL, \(tag))"), client)
   }
 
   /// One row has the tag that other clients give to theirs during the build.
@@ -207,7 +192,7 @@ final class RegionAccounts: Sendable {
     await run("CREATE TABLE IF NOT EXISTS guests PARTITION OF accounts \(bound) TABLESPACE place_1", client)
     await client.think(maxNanoseconds: 500_000_000)
     guard client.oneIn(2) else {
-      await run(one(of: ["TRUNCATE guests", "DROP TABLE guests"], client), client)
+      await run(client.one(of: ["TRUNCATE guests", "DROP TABLE guests"]), client)
       return
     }
     await run("ALTER TABLE accounts DETACH PARTITION guests", client)

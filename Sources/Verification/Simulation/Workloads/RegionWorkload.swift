@@ -9,10 +9,12 @@ import Values
 /// No read is older than an acknowledged write or an earlier read, a snapshot stays the same, and no row refers to a key that is gone.
 package final class RegionWorkload: Workload {
   package let tables: [NewTable] = []
-  package var setup: [String] { Self.schema + RegionAccounts.schema }
-  package let clientCount = 5 + RegionAccounts.clientCount
-  /// What the last clients do.
+  package var setup: [String] { Self.schema + Places.definitions + [RegionAccounts.schema] + RegionCustomers.schema }
+  package let clientCount = ownClientCount + RegionAccounts.clientCount + RegionCustomers.clientCount
+  private static let ownClientCount = 5
+  /// What the later clients do.
   private let accounts: RegionAccounts
+  private let customers: RegionCustomers
   private let operationsPerClient: Int
 
   private struct State {
@@ -58,10 +60,12 @@ package final class RegionWorkload: Workload {
   package init(scale: Int) {
     operationsPerClient = 6 * scale
     accounts = RegionAccounts(scale: scale)
+    customers = RegionCustomers(scale: scale)
   }
 
   package func run(_ client: SimulatedClient) async {
-    if client.number >= clientCount - RegionAccounts.clientCount { return await accounts.run(client) }
+    if client.number >= clientCount - RegionCustomers.clientCount { return await customers.run(client) }
+    if client.number >= Self.ownClientCount { return await accounts.run(client) }
     for step in 0..<operationsPerClient {
       await client.think(maxNanoseconds: 400_000_000)
       let id = Int64((client.number + 1) * 1_000_000 + step)
@@ -188,7 +192,7 @@ package final class RegionWorkload: Workload {
       ["SELECT apus_merge_tablets('\(client.oneIn(2) ? table : "orders")'::regclass)"],
       ["ALTER TABLE \(client.oneIn(2) ? table : "orders") SPLIT INTO 1 TABLETS"],
     ]
-    for sql in choices[Int(client.random(below: UInt64(choices.count)))] { await run(sql, client) }
+    for sql in client.one(of: choices) { await run(sql, client) }
   }
 
   // MARK: Verdict
@@ -198,6 +202,7 @@ package final class RegionWorkload: Workload {
       try cluster.run(on: node) { try await $0.run(sql, timeout: "20s") }.joined().compactMap(PairTable.integer)
     }
     try accounts.readAtEnd(of: cluster)
+    try customers.readAtEnd(of: cluster)
     let orphans = try numbers(
       "SELECT item FROM orders UNION SELECT -code FROM notes EXCEPT SELECT id FROM items", on: cluster.members[0])
     if !orphans.isEmpty { note("rows refer to the items \(orphans), which are gone") }
@@ -209,7 +214,7 @@ package final class RegionWorkload: Workload {
   }
 
   package func verdict(read: (String) throws -> [Row]?) throws -> String? {
-    state.withLock { $0.problem } ?? accounts.problem
+    state.withLock { $0.problem } ?? accounts.problem ?? customers.problem
   }
 
   package var tally: (operations: Int, unknown: Int) { state.withLock { ($0.operations, $0.unknown) } }

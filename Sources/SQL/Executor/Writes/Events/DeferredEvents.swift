@@ -31,6 +31,7 @@ package final class DeferredEvents: @unchecked Sendable {
   private var taken: [Int] = []
   private var modes = Modes()
   private var byteCount = 0
+  package var scattered = ScatteredRows()
   private let budget: MemoryBudget?
   /// Most transactions defer nothing.
   private lazy var memory = MemoryShare(of: budget)

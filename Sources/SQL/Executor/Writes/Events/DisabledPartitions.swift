@@ -39,7 +39,7 @@ final class DisabledPartitions: Sendable {
 
   /// Nil where the table has none.
   static func of(_ table: TableDescriptor, in catalog: CatalogSnapshot) -> DisabledPartitions? {
-    guard let position = table.partitionPosition else { return nil }
+    guard let position = table.declaredPartitionPosition else { return nil }
     let known = catalog.derived.value(for: table.id) { DisabledPartitions(of: table, position: position, in: catalog) }
     return known?.partitions.isEmpty == false || known?.replaced.isEmpty == false ? known : nil
   }

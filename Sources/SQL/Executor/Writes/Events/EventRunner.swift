@@ -1,5 +1,6 @@
 import KeyValueLayer
 import Keys
+import Mutants
 import Operations
 import Plan
 import Schema
@@ -170,6 +171,12 @@ final class EventRunner {
     _ = try await statement.session.fire(event)
   }
 
+  /// Whether some rows of a table may have to move to their parents.
+  private func gathers(_ table: TableDescriptor, by key: ForeignKey) -> Bool {
+    !statement.deferred.scattered.isEmpty && executor.catalog.placingKey(of: table)?.name == key.name
+      && Rule.rowsFollowParents.holds
+  }
+
   /// A constraint that was dropped since the events were queued asks for nothing.
   private func run(_ group: Group) async throws(SQLError) {
     let (catalog, written) = (executor.catalog, group.reaction.table)
@@ -182,12 +189,19 @@ final class EventRunner {
       try await RowStore(table, keyValues).settle(changes.compactMap(\.new), in: index)
     case .referring(let queued):
       guard let key = table.foreignKeys.first(where: { $0.name == queued.name }) else { return }
-      try await ForeignKeyChecks(key, of: table, keyValues).requireReferenced(by: changes.compactMap(\.new))
+      let rows = changes.compactMap(\.new)
+      try await ForeignKeyChecks(key, of: table, keyValues).requireReferenced(by: rows)
+      if gathers(table, by: key) { try await RowGathering(executor).gather(rows, of: table, by: key) }
     case .referenced(let queued, let former):
       guard let child = catalog.tables[former.id], let key = child.foreignKeys.first(where: { $0.name == queued.name }),
         let (kind, isOnDelete) = group.action
       else { return }
-      let all = GoneKeys(changes, of: key, from: table, in: child)
+      if gathers(child, by: key) {
+        try await RowGathering(executor).gather(following: changes, of: table, in: child, by: key)
+      }
+      let isAligned = child.regionalRule?.alignedFrom != nil && child.isPlaced(by: key)
+      let all = GoneKeys(
+        changes, of: key, from: table, in: child, scattered: isAligned ? statement.deferred.scattered.numbers : nil)
       let gone = isOnDelete ? all.deleted : all.updated
       if gone.isEmpty { return }
       try await ForeignKeyChecks(key, of: child, keyValues).excludeReferences(to: gone)

@@ -87,7 +87,7 @@ struct ForeignKeyChecks {
       return false
     }
     let start = keyValues.base.earliestRead
-    guard parent.partitioning == nil || key.referencedPartition != nil, parent.readableFrom <= start else {
+    guard !parent.isDivided || key.referencedPartition != nil, parent.readableFrom <= start else {
       return false
     }
     if parent.indexes.allSatisfy({ $0.readableFrom <= start }) { return true }
@@ -101,6 +101,13 @@ struct ForeignKeyChecks {
     if rows.isEmpty { return [] }
     let keys = try subject.referencedKeys(in: catalog)
     let references = References(of: rows, by: keys)
+    if keys.partitionNumbers != nil {
+      let locator = KeyLocator(keys: keys, child: child, keyValues: keyValues)
+      let found = try await locator.lock(referredToBy: rows)
+      let seen = asksSnapshot ? try await locator.inSnapshot(referredToBy: rows, likely: found) : found
+      let kept = references.keys { found[$0] != nil && seen[$0] != nil }
+      return references.missing(from: SmallSet(kept), goneSinceSnapshot: Set(references.keys { seen[$0] != nil }))
+    }
     let wanted = asksSnapshot ? try await keyValues.present(references.keys, in: keys.target) : references.keys
     let pinned = byProxy ? try await pin(wanted, of: keys, beside: rows[0]) : nil
     let (found, hasWaited) = if let pinned { (pinned, false) } else { try await lock(wanted, of: keys) }
@@ -124,7 +131,7 @@ struct ForeignKeyChecks {
 
   /// Whether a key that goes during the check's wait is a conflict. PostgreSQL takes a new snapshot of a partitioned table.
   var mindsWaits: Bool {
-    keyValues.base.options.isolation > .readCommitted && catalog.tables[key.referencedTable]?.partitioning != nil
+    keyValues.base.options.isolation > .readCommitted && catalog.tables[key.referencedTable]?.isDivided == true
   }
 
   /// - Returns: the keys that are there; with `mindsWaits`, also whether it has waited.
@@ -134,29 +141,18 @@ struct ForeignKeyChecks {
     let mindsWaits = mindsWaits
     if mindsWaits {
       let mark = keyValues.mark()
-      do throws(SQLError) { return (try await pin(wanted, of: keys, mayWait: false), false) } catch {
+      do throws(SQLError) { return (try await keys.pin(wanted, in: keyValues, mayWait: false), false) } catch {
         guard error.state == .lockNotAvailable else { throw error }
         try await keyValues.rollback(to: mark)
       }
     }
-    return (try await pin(wanted, of: keys, mayWait: true), mindsWaits)
-  }
-
-  private func pin(_ wanted: [[UInt8]], of keys: ReferencedKeys, mayWait: Bool) async throws(SQLError) -> SmallSet<
-    [UInt8]
-  > {
-    let policy: LockWaitPolicy = mayWait ? .wait : .noWait
-    if keys.areEntries {
-      let waiting = mayWait ? Conflicts.waiting : RowLocking(strength: .keyShare, policy: policy)
-      let entries = try await keyValues.lock(wanted, in: keys.target, waiting, seeing: .newest)
-      _ = try await keyValues.pin(try keys.owners(of: entries), in: keys.referenced, policy)
-    }
-    return try await keyValues.pin(wanted, in: keys.target, policy)
+    return (try await keys.pin(wanted, in: keyValues, mayWait: true), mindsWaits)
   }
 
   /// A row that has been deleted or has got another value since it was written asks for nothing.
   /// - Throws: 23503.
-  func requireReferenced(by rows: [Row]) async throws(SQLError) {
+  func requireReferenced(by written: [Row]) async throws(SQLError) {
+    let rows = child.isPlaced(by: key) ? try await withoutGoneRows(written) : written
     let suspects = try await missing(rows)
     if suspects.isEmpty { return }
     let keys = try subject.referencedKeys(in: catalog)
@@ -172,6 +168,22 @@ struct ForeignKeyChecks {
       !$0.old.contains(where: \.isNull)
     }
     if let row = try await firstRow(referringTo: gone) { throw keys.missing(for: row) }
+  }
+
+  /// Spares the search of all regions for the parent of a row that its transaction has deleted again. A row that follows its parent
+  /// moves only to a parent that is there, or with a check of its own.
+  private func withoutGoneRows(_ rows: [Row]) async throws(SQLError) -> [Row] {
+    let locator = KeyLocator(keys: try subject.referencedKeys(in: catalog), child: child, keyValues: keyValues)
+    let numbers = try await locator.lock(referredToBy: rows, looksFurther: false)
+    let documents = try zip(rows, numbers).map { row, number throws(SQLError) in
+      number != nil || key.values(in: row).contains(where: \.isNull) ? nil : try child.documentKey(for: row)
+    }
+    let doubtful = documents.compactMap(\.self).filter { child.holds($0) }
+    if doubtful.isEmpty { return rows }
+    let current = try await keyValues.lock(doubtful, in: child, ReferencedKeys.locking, seeing: .newest)
+    return zip(rows, documents).filter { row, document in
+      document.map { !child.holds($0) || current[$0]?.isEqual(to: row, at: key.columns) == true } ?? true
+    }.map(\.0)
   }
 
   // MARK: The referenced side
@@ -274,11 +286,19 @@ struct ForeignKeyChecks {
 }
 
 extension ReferencedKeys {
-  /// Whether they are those of a unique index. A check then locks the rows before their entries, as a writer of those rows does.
-  var areEntries: Bool { target.id != referenced.id }
-
-  func owners(of entries: [[UInt8]: Row]) throws(SQLError) -> [[UInt8]] {
-    try entries.values.map { entry throws(SQLError) in try referenced.owner(of: entry, in: target) }
+  /// Locks some of them. For a unique index it locks the rows before their entries, as a writer of those rows does.
+  /// - Returns: those that are there.
+  func pin(_ wanted: [[UInt8]], in keyValues: KeyValueTransaction, mayWait: Bool) async throws(SQLError) -> SmallSet<
+    [UInt8]
+  > {
+    let policy: LockWaitPolicy = mayWait ? .wait : .noWait
+    if target.id != referenced.id {
+      let waiting = mayWait ? Conflicts.waiting : RowLocking(strength: .keyShare, policy: policy)
+      let entries = try await keyValues.lock(wanted, in: target, waiting, seeing: .newest)
+      let owners = try entries.values.map { entry throws(SQLError) in try referenced.owner(of: entry, in: target) }
+      _ = try await keyValues.pin(owners, in: referenced, policy)
+    }
+    return try await keyValues.pin(wanted, in: target, policy)
   }
 }
 
@@ -292,6 +312,11 @@ struct References {
   }
 
   var keys: [[UInt8]] { wanted.compactMap { try? $0.get() } }
+
+  /// Those of the rows at some places.
+  func keys(where isMeant: (Int) -> Bool) -> [[UInt8]] {
+    wanted.indices.filter(isMeant).compactMap { try? wanted[$0].get() }
+  }
 
   /// - Returns: the places of the rows whose keys are not there, with an error where that is not all to say.
   func missing(from found: SmallSet<[UInt8]>, goneSinceSnapshot gone: Set<[UInt8]> = []) -> [(

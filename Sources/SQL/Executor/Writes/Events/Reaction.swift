@@ -73,7 +73,10 @@ final class Reaction: Sendable {
     isOfReferencedKey = if case .referenced = kind { true } else { false }
     deferrable =
       deferral?.isDeferrable == true ? (DeferrableConstraint(table: owner, name: name), deferral == .initially) : nil
-    (self.kind, self.table, self.isOfMoves, partitionPosition) = (kind, table, isOfMoves, table.partitionPosition)
+    (self.kind, self.table, self.isOfMoves) = (kind, table, isOfMoves)
+    // The move of a regional table's row concerns only the rows that follow it.
+    let isFollowed = if case .referenced(let key, let child) = kind { child.isPlaced(by: key) } else { false }
+    partitionPosition = isFollowed ? table.partitionPosition : table.declaredPartitionPosition
   }
 
   /// What follows each row of an operation, in PostgreSQL's order: by the names of the triggers, where those of foreign keys begin with
@@ -86,10 +89,10 @@ final class Reaction: Sendable {
     in catalog: CatalogSnapshot
   ) -> [Reaction] {
     var own: [Reaction] = []
-    if operation != .insert, !skipsForeignKeys {
+    if operation != .insert {
       let keys = catalog.referencing(table.id).flatMap { child in
-        child.foreignKeys.filter {
-          $0.referencedTable == table.id && !table.skipsKey(enabledIn: $0.enabledIn.referenced)
+        child.foreignKeys.filter { $0.referencedTable == table.id }.compactMap { key in
+          child.kept(key, isSkipped: skipsForeignKeys || table.skipsKey(enabledIn: key.enabledIn.referenced))
         }.map { (key: $0, child: child) }
       }
       own += keys.sorted { $0.child.age(of: $0.key) < $1.child.age(of: $1.key) }.map {
@@ -116,7 +119,7 @@ final class Reaction: Sendable {
         Reaction(.trigger($0, step), on: table, besides: disabled, isOfMoves: true)
       }
     }
-    let mayMove = operation == .update && table.partitionPosition.map(changed.contains) == true
+    let mayMove = operation == .update && table.declaredPartitionPosition.map(changed.contains) == true
     let tested = after.filter { own in
       mayMove && own.condition != nil && table.triggers.contains { $0.name == own.name }
     }.map {
@@ -144,8 +147,10 @@ final class Reaction: Sendable {
   static func checks(of table: TableDescriptor, skipsForeignKeys: Bool, besides disabled: DisabledPartitions?)
     -> [Reaction]
   {
-    if skipsForeignKeys { return [] }
-    return table.checkedKeys.sorted { table.age(of: $0) < table.age(of: $1) }.map {
+    let keys = table.foreignKeys.compactMap {
+      table.kept($0, isSkipped: skipsForeignKeys || table.skipsKey(enabledIn: $0.enabledIn.referring))
+    }
+    return keys.sorted { table.age(of: $0) < table.age(of: $1) }.map {
       Reaction(.referring($0), on: table, besides: disabled)
     }
   }
@@ -211,6 +216,19 @@ final class Reaction: Sendable {
 extension TableDescriptor {
   /// The foreign keys that some of its new rows have to keep.
   var checkedKeys: [ForeignKey] { foreignKeys.filter { !skipsKey(enabledIn: $0.enabledIn.referring) } }
+
+  func isPlaced(by key: ForeignKey) -> Bool { parentKey?.name == key.name }
+
+  /// What holds of one of its foreign keys. The key that places its rows cannot be turned off: it then only waits for the commit.
+  fileprivate func kept(_ key: ForeignKey, isSkipped: Bool) -> ForeignKey? {
+    guard isSkipped else { return key }
+    guard isPlaced(by: key) else { return nil }
+    var lenient = key
+    lenient.onDelete = .noAction
+    lenient.onUpdate = .noAction
+    lenient.deferral = .initially
+    return lenient
+  }
 
   /// Older constraints have smaller ids.
   fileprivate func age(of key: ForeignKey) -> UInt32 { partIDs[.constraint(key.name)] ?? 0 }

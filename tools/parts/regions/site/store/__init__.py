@@ -1,0 +1,1 @@
+"""A Django application that knows nothing of regions."""
