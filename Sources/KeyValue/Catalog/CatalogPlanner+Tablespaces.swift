@@ -49,6 +49,8 @@ extension CatalogPlanner {
       throw SQLError(
         .featureNotSupported, "an index of a partitioned table lies where the rows do", hint: "Move the partitions.")
     }
+    // The tables that follow a regional one have the same partitions.
+    guard !table.isRegion else { throw .unsupported("another tablespace for a part of a regional table") }
     if table.partition != nil { return move(partition: table, to: tablespace) }
     var plan = Plan()
     if table.partitioning != nil {

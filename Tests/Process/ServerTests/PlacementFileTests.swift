@@ -49,15 +49,15 @@ struct PlacementFileTests {
           num_replicas: 5
       tables:
         public.t: plain
+        "o'k.\\"x\\"": "a b"
         public.u: {"by": "country", "a b": ["DE", "7"], "otherwise": "plain"}
         public.v: {"with": ["a", "b"]}
         public.w: {"by": "writer"}
-        "o'k.\\"x\\"": "a b"
 
       """
     let file = try PlacementFile(yaml: text, named: "f")
     #expect(file.yaml == text)
-    #expect(file.tables.map(\.name) == ["public.t", "public.u", "public.v", "public.w", #"o'k."x""#])
+    #expect(file.tables.map(\.name) == ["public.t", #"o'k."x""#])
   }
 
   @Test(

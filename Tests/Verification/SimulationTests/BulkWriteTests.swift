@@ -231,8 +231,10 @@ struct BulkWriteTests {
     try other.run("CREATE TABLE w (k int8 PRIMARY KEY, v int); CREATE INDEX ON w (v)")
     try other.run("INSERT INTO w SELECT g, g FROM generate_series(1, 5010) g")
     try holder.run("BEGIN; SELECT FROM w WHERE k = 1 FOR UPDATE")
+    let waits = { cluster.world.faults.probeCount("write waits for a row lock") }
+    let before = waits()
     let deleted = try deleter.start("SET enable_seqscan = off; DELETE FROM w WHERE v BETWEEN 0 AND 9000")
-    cluster.advance(seconds: 2)
+    for _ in 0..<60 where waits() == before { cluster.advance(seconds: 1) }
     try other.run("DELETE FROM w WHERE k = 5005")
     try other.run("INSERT INTO w VALUES (5005, 5005)")
     try holder.run("COMMIT")

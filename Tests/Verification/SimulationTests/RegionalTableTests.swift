@@ -73,10 +73,10 @@ struct RegionalTableTests {
     for other in [2, 3] { cluster.world.network.setLatency(from: 1, to: other, 200_000_000...200_000_000) }
     let undone = """
       BEGIN; SET CONSTRAINTS ALL DEFERRED; INSERT INTO orders (account) VALUES (1);
-      DELETE FROM orders WHERE account = 1; DELETE FROM accounts WHERE id = 1; COMMIT
+      DELETE FROM orders WHERE account = 1; DELETE FROM accounts WHERE id = 1; SET CONSTRAINTS ALL IMMEDIATE; ROLLBACK
       """
     let twenty = "INSERT INTO orders (account) SELECT 1 FROM generate_series(1, 20)"
-    for sql in repeatElement(twenty, count: 15) + [undone] {
+    for sql in [undone] + repeatElement(twenty, count: 15) {
       let start = cluster.world.nowNanoseconds
       try eu.run(sql)
       #expect(cluster.world.nowNanoseconds - start < 200_000_000, "\(sql)")

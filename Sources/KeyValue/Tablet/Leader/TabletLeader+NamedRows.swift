@@ -93,10 +93,14 @@ extension TabletLeader {
     var left = Set(locked).subtracting(found)
     if operation.hasFoundKeys {
       // A row that has changed since an index led to it may lie under another key now.
-      guard let time = operation.foundAt,
-        let changed = try? keys(locked, changedSince: time, besides: operation.transaction, target, store)
+      let changed = operation.foundAt.map {
+        try? keys(locked, changedSince: $0, besides: operation.transaction, target, store)
+      }
+      var all = mutation
+      all.mutation = .delete(.points(locked), filter: nil)
+      guard let changed = changed ?? [], let present = try? target.findKeys(of: all, reading: reader, at: .max).keys
       else { return }
-      left.subtract(changed)
+      left = left.intersection(present).subtracting(changed)
     }
     probe("a statement does not wait for rows that it would not change")
     wish.keys.removeAll { left.contains($0) }

@@ -38,13 +38,14 @@ struct NearPartitions: RewriteRule {
     else { return relation }
     let scope = PartitionScope(numbers: near.compactMap(\.partition?.number).sorted())
     let keys = isUnpruned(scan) ? catalog.globalKeys(of: table) : []
-    let own = keys.lazy.compactMap { lookup(by: $0, for: scan, in: scope) }.first
-    guard let lookup = own ?? lookup(ofParentsOf: scan, in: scope) else {
+    // A near parent also proves that a row is nowhere.
+    let ofParents = lookup(ofParentsOf: scan, in: scope)
+    guard let lookup = ofParents ?? keys.lazy.compactMap({ self.lookup(by: $0, for: scan, in: scope) }).first else {
       if let premise = premise(ofValuesIn: scan, scope) { followed.note(scan, in: scope, if: premise) }
       return relation
     }
     planning.add(lookup)
-    if own == nil { planning.nearPremises.rely(onAlignmentFrom: table.regionalRule?.alignedFrom) }
+    if ofParents != nil { planning.nearPremises.rely(onAlignmentFrom: table.regionalRule?.alignedFrom) }
     followed.note(scan, in: scope)
     let listed = scope.condition(on: table)
     let added = [Self.equality(for: listed) ?? listed] + (table.isRegional ? [] : equalities(of: near))
