@@ -40,7 +40,8 @@ struct PlacementCommand: ParsableCommand {
 
     func run() throws {
       let placement = try file.read()
-      var lines = ["\(file.file) is good: \(placement.tablespaces.count) rules, \(placement.tables.count) tables"]
+      let tableCount = placement.tables.count + placement.regionalTables.count
+      var lines = ["\(file.file) is good: \(placement.tablespaces.count) rules, \(tableCount) tables"]
       if let topology {
         lines += try File.reading(topology) { text in
           try placement.survival(on: try Topology(yaml: text, named: topology)).map { "  \($0)" }

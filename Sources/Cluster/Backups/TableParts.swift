@@ -7,7 +7,7 @@ struct TableParts {
   private var objects: [TableDescriptor]
 
   init(of table: TableDescriptor, in catalog: CatalogSnapshot) {
-    objects = [table] + catalog.partitions(below: table)
+    objects = [table] + (table.isRegional ? catalog.partitions(of: table) : catalog.partitions(below: table))
     objects += objects.flatMap { $0.indexes.compactMap { catalog.tables[$0.relation] } + catalog.sequences(of: $0.id) }
   }
 

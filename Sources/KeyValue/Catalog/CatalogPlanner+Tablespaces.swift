@@ -50,7 +50,9 @@ extension CatalogPlanner {
         .featureNotSupported, "an index of a partitioned table lies where the rows do", hint: "Move the partitions.")
     }
     // The tables that follow a regional one have the same partitions.
-    guard !table.isRegion else { throw .unsupported("another tablespace for a part of a regional table") }
+    guard !table.isRegion else {
+      throw SQLError(.featureNotSupported, "a part of a regional table keeps its tablespace")
+    }
     if table.partition != nil { return move(partition: table, to: tablespace) }
     var plan = Plan()
     if table.partitioning != nil {

@@ -79,6 +79,10 @@ extension Definer {
     {
       return false
     }
+    // A view may need the key.
+    if case .dropConstraint(let name, _, _)? = alterations.first, table.index(named: name)?.isPrimaryKey == true {
+      return false
+    }
     // A domain brings a default and rules for the rows that are there.
     if case .addColumn(let column, _)? = alterations.first, bindingContext().domain(column.type) != nil { return false }
     return alterations.count == 1 && alterations[0].isOneStep

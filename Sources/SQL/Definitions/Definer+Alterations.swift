@@ -98,6 +98,7 @@ extension Definer {
           dependents: ["constraint \(key.name) on table \(user.name)"], on: "index \(index.name)")
       }
       try await requireNoPendingChecks(of: key.name, in: user, changes)
+      try await notice(SQLError("00000", "drop cascades to constraint \(key.name) on table \(user.name)"), .notice)
       try await changes.change(.alterTable(user.id, .dropForeignKey(key.name)))
     }
     changes.dataPlane.works(on: index.relation, true)
@@ -324,6 +325,10 @@ extension Definer {
     } else if table.foreignKeys.contains(where: { $0.name == name }) {
       try await requireNoPendingChecks(of: name, in: table, changes)
       try await changes.change(.alterTable(table.id, .dropForeignKey(name)))
+    } else if let index = table.index(named: name), index.isPrimaryKey {
+      try await droppingKey(of: table, cascade: cascade, changes) { () async throws(SQLError) in
+        try await drop(index, of: table, cascade: cascade, changes)
+      }
     } else if let index = table.index(named: name), index.isConstraint {
       try await drop(index, of: table, cascade: cascade, changes)
     } else if table.hasUserKey, table.primaryKey.constraintName == name {

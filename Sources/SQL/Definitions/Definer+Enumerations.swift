@@ -52,6 +52,7 @@ extension Definer {
       type.kind = .enumeration(try Self.changed(type.labels ?? [], change))
     }
     try await spreadLabels(of: found.id, after: change, changes)
+    if case .rename(let old, let new) = change { try await RegionalDefiner.rename(old, to: new, of: found.id, changes) }
   }
 
   /// Indexes and generated columns that read or write labels as text have copies of them (`Expression.fixing`).

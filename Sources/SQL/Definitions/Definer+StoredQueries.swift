@@ -94,7 +94,8 @@ extension Definer {
       $0.dependencies.contains { $0.relation == table.id } && isWorking($0.id)
     }
     try await drop()
-    let key = "constraint \(table.primaryKey.constraintName) on table \(table.name)"
+    let key =
+      "constraint \(table.indexes.first(where: \.isPrimaryKey)?.name ?? table.primaryKey.constraintName) on table \(table.name)"
     try await dropReaders(readers.filter { !isWorking($0.id) }, of: key, cascade: cascade, changes)
   }
 

@@ -9,9 +9,12 @@ package struct NearPremises: Sendable {
   /// Set where the plan looks for rows beside their parents. They lie there in the snapshots from this time on.
   package var alignedFrom: HybridTime?
 
+  /// The unique indexes whose values the plan takes to lie in one region each.
+  package var joinedKeys: Set<TableID> = []
+
   package init() {}
 
-  package var isEmpty: Bool { lookups.isEmpty && alignedFrom == nil }
+  package var isEmpty: Bool { lookups.isEmpty && alignedFrom == nil && joinedKeys.isEmpty }
 
   package mutating func rely(onAlignmentFrom time: HybridTime?) {
     if let time { alignedFrom = max(alignedFrom ?? time, time) }

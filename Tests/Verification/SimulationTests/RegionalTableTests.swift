@@ -53,6 +53,11 @@ struct RegionalTableTests {
       (#"SELECT count(*) FROM lines WHERE "order" IN (1, 3)"#, "2"),
       ("SELECT email FROM accounts a WHERE EXISTS (SELECT FROM orders WHERE id = 3 AND account = a.id)", "ann"),
       ("SELECT (SELECT count(*) FROM orders WHERE account = a.id) FROM accounts a WHERE id = 1", "2"),
+      (#"SELECT count(*) FROM lines WHERE "order" = 1 AND item = 9"#, "0"),
+      (
+        "UPDATE orders SET account = 1 WHERE id IN (SELECT id FROM orders WHERE account = 1 ORDER BY id LIMIT 1) RETURNING id",
+        "1"
+      ),
       ("INSERT INTO orders (account) VALUES (1) RETURNING account", "1"),
       (#"INSERT INTO lines ("order", item) VALUES (1, 2), (1, 1) ON CONFLICT DO NOTHING RETURNING item"#, "2"),
       (#"UPDATE lines SET item = 5 WHERE "order" = 3 RETURNING item"#, "5"),
@@ -111,6 +116,26 @@ struct RegionalTableTests {
     try requireSound()
   }
 
+  @Test("keeps its rule when a label of its column gets another name")
+  func renamedLabel() throws {
+    func place(_ label: String) throws {
+      try eu.run(#"ALTER TABLE t SET (placement = '{"by": "side", "eu": "\#(label)", "otherwise": "us"}')"#)
+    }
+    try eu.run("CREATE TYPE side AS ENUM ('a', 'b'); CREATE TABLE t (side side); INSERT INTO t VALUES ('a')")
+    try place("a")
+    try eu.run("ALTER TYPE side RENAME VALUE 'a' TO 'c'; ALTER TYPE side RENAME VALUE 'b' TO 'a'")
+    try place("a")
+    #expect(try eu.run("SELECT apus_partition FROM t") == "2")
+  }
+
+  @Test("finds the children that a snapshot has of a key which has come back in another region")
+  func formerChildren() throws {
+    try us.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM orders")
+    try eu.run("DELETE FROM accounts WHERE id = 1")
+    try us.run("INSERT INTO accounts VALUES (1, 'CA')")
+    #expect(try us.run("SELECT count(*) FROM accounts a JOIN orders ON account = a.id WHERE country = 'CA'") == "2")
+  }
+
   @Test("does not generate a key that a client has supplied in another region")
   func suppliedKey() throws {
     let last = try #require(Int(try eu.run("INSERT INTO orders (account) VALUES (1) RETURNING id")))
@@ -150,7 +175,7 @@ struct RegionalTableTests {
   }
 
   @Test(
-    "refuses what would leave its rows without a rule",
+    "refuses what would break its rule, its keys or a query",
     arguments: [
       ("ALTER TABLE accounts SET TABLESPACE eu", "2BP01"), ("ALTER TABLE accounts RESET (placement)", "0A000"),
       (#"ALTER TABLE accounts SET (placement = '{"by": "country", "eu": ["DE"]}')"#, "22023"),
@@ -160,6 +185,26 @@ struct RegionalTableTests {
       ),
       (#"ALTER TABLE accounts SET (placement = '{"by": "city", "eu": "Bonn", "otherwise": "us"}')"#, "42703"),
       (#"ALTER TABLE orders SET (placement = '{"with": "id"}')"#, "42704"),
+      (
+        #"""
+        CREATE TABLE t (a int8, b int8 GENERATED ALWAYS AS (a) STORED REFERENCES accounts);
+        ALTER TABLE t SET (placement = '{"with": "b"}')
+        """#, "0A000"
+      ),
+      (#"CREATE TABLE t (a int, PRIMARY KEY (a HASH)); ALTER TABLE t SET (placement = '{"by": "writer"}')"#, "0A000"),
+      (
+        "DECLARE c CURSOR FOR TABLE orders FOR UPDATE; UPDATE accounts SET country = 'US' WHERE id = 1; FETCH ALL c",
+        "0A000"
+      ),
+      ("CREATE VIEW v AS SELECT item FROM lines GROUP BY id; ALTER TABLE lines DROP CONSTRAINT lines_pkey", "2BP01"),
+      (
+        """
+        CREATE FUNCTION twin() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+          INSERT INTO lines VALUES (NEW.id, 2, 7); RETURN NEW; END $$;
+        CREATE TRIGGER twin BEFORE INSERT ON lines FOR EACH ROW WHEN (NEW.item = 6) EXECUTE FUNCTION twin();
+        INSERT INTO lines ("order", item) VALUES (1, 6)
+        """, "23505"
+      ),
     ])
   func refusals(sql: String, state: String) throws {
     let error = #expect(throws: SQLError.self) { try eu.run(sql) }

@@ -34,7 +34,7 @@ extension GatewayTransaction {
         .objectNotInPrerequisiteState,
         "tablet \(tablet.id.rawValue) of relation \"\(relation.name)\" is not in this node's region alone",
         detail: "It has a voter in region \"\(voter.region)\", and apus.home_region_only is on.",
-        hint: "Name a partition of this region in the condition, or turn apus.home_region_only off.")
+        hint: "Limit the condition to rows of this region, or turn apus.home_region_only off.")
     }
   }
 

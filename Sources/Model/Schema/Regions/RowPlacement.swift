@@ -46,6 +46,10 @@ package enum RowPlacement: Equatable, Sendable {
     for member in members where member.name != "by" && member.name != "otherwise" {
       values[member.name] = try Self.texts(member.value, of: member.name)
     }
+    var listed: Set<String> = []
+    if let twice = values.values.joined().sorted().first(where: { !listed.insert($0).inserted }) {
+      throw Self.invalid("the placement lists \"\(twice)\" twice")
+    }
     self = .column(column, values: values, otherwise: try Self.text(json["otherwise"], of: "otherwise"))
   }
 
@@ -120,7 +124,11 @@ package enum RowPlacement: Equatable, Sendable {
 
   /// One text, or a list of them.
   private static func texts(_ value: JSONValue, of field: String) throws(SQLError) -> [String] {
-    guard case .array(let elements) = value else { return [try text(value, of: field)] }
+    guard case .array(let elements) = value else {
+      let one = try text(value, of: field)
+      guard !one.contains(",") else { throw invalid("\(field) takes several values as a list: [\(one)]") }
+      return [one]
+    }
     guard !elements.isEmpty else { throw invalid("the list of \(field) is empty") }
     return try elements.map { element throws(SQLError) in try text(element, of: field) }
   }

@@ -32,6 +32,9 @@ struct RegionLayout {
       tablespaces = Set(all).sorted()
       otherwise = all.first ?? otherwise
     case .parent:
+      if let column = positions.map({ table.columns[$0] }).first(where: \.isGenerated) {
+        throw .unsupported("a placement with the generated column \"\(column.name)\"")
+      }
       rule = RegionalRule(.parent(positions))
       let regions = catalog.partitions(of: try Self.parent(of: table, by: positions, in: catalog))
       tablespaces = regions.sorted { $0.partition?.number ?? 0 < $1.partition?.number ?? 0 }.map(\.tablespace)

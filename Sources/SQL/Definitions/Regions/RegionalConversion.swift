@@ -51,6 +51,7 @@ struct RegionalConversion {
     let obstacles: [(Bool, String)] = [
       (table.isTemporary, "a temporary table"), (table.isDivided || table.partition != nil, "a table with partitions"),
       (table.keyLayout.distributionColumn != nil, "a distributed table"),
+      (table.hasUserKey && table.primaryKey.hashColumnCount > 0, "a table with a HASH key"),
       (table.indexes.contains(where: \.isExclusion), "a table with an exclusion constraint"),
       (table.indexes.contains(where: \.deferral.isDeferrable), "a table with a deferrable unique key"),
       (table.visibleColumns.contains { $0.name == Partitioning.columnName }, "a column \(Partitioning.columnName)"),

@@ -161,6 +161,19 @@ struct RegionalDefiner {
     try await changes.redefine(id) { $0.partitioning?.regional?.numberedKeys = keys }
   }
 
+  /// Rules keep the labels of an enum as texts.
+  static func rename(_ label: String, to new: String, of type: TableID, _ changes: SchemaChanges) async throws(SQLError)
+  {
+    for table in changes.catalog.sortedTables {
+      guard let rule = table.regionalRule, case .column(let position) = rule.source,
+        table.columns[position].type.ownObject == type.rawValue, rule.values.joined().contains(label)
+      else { continue }
+      try await changes.redefine(table.id) {
+        $0.partitioning?.regional?.values = rule.values.map { $0.map { $0 == label ? new : $0 } }
+      }
+    }
+  }
+
   /// Tells the client where a statement has taken away the foreign key that placed a table's rows.
   func warnOfLostKey(of former: TableDescriptor, in catalog: CatalogSnapshot) async throws(SQLError) {
     guard let key = former.parentKey, let table = catalog.tables[former.id], case .parent? = table.regionalRule?.source,

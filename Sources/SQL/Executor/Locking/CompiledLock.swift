@@ -17,6 +17,8 @@ struct CompiledLock: Sendable {
   private let lockedScan: LockedScan?
   private let search: RowSearch?
   private let node: ObjectIdentifier
+  /// The locked tables whose rows move with those of another one.
+  private let followers: [TableDescriptor]
 
   init(_ plan: LockPlan, at node: PlanNode, inputs: [Opener]) throws(SQLError) {
     let layout = Layout(node.inputs[0].columns)
@@ -27,6 +29,7 @@ struct CompiledLock: Sendable {
     lockedScan = LockedScan(node)
     search = lockedScan.map { RowSearch($0.scan.access.rows, of: $0.scan.access.table) }
     self.node = ObjectIdentifier(node)
+    followers = plan.locks.map(\.table).filter { $0.parentKey != nil }
   }
 
   func open(_ executor: Executor, _ demand: Demand) async throws(SQLError) -> any Operator {
@@ -41,7 +44,8 @@ struct CompiledLock: Sendable {
       if !rows.isEmpty { executor.rowLockFlag?.set() }
       return counted(ListedRows(rows), as: scan.node, executor)
     }
-    let rows = try await lockInSteps(scan, for: link, in: transaction, executor, demand)
+    var rows = try await lockInSteps(scan, for: link, in: transaction, executor, demand)
+    if !followers.isEmpty { rows = RowGathering.watching(rows, lockedIn: followers, executor) }
     return executor.rowLockFlag?.watching(rows) ?? rows
   }
 

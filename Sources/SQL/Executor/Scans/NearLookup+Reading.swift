@@ -12,11 +12,20 @@ extension NearPremises {
       guard scattered?.isEmpty ?? true, let transaction = executor.transaction, alignedFrom <= transaction.earliestRead
       else { return false }
     }
+    if joinedKeys.contains(where: executor.mayHaveValueTwice) { return false }
     for condition in conditions {
       guard case .bool(true)? = try? condition.evaluate(row: [], executor.evaluation) else { return false }
     }
     for lookup in lookups where try await !lookup.findsAll(by: executor) { return false }
     return true
+  }
+}
+
+extension Executor {
+  /// A transaction's snapshot may have a deleted row whose value the transaction has given to a row elsewhere.
+  fileprivate func mayHaveValueTwice(in index: TableID) -> Bool {
+    guard let transaction, transaction.options.isolation > .readCommitted else { return false }
+    return transaction.hasWritten(to: index, since: SavepointMark(sequence: 0))
   }
 }
 
@@ -26,12 +35,7 @@ extension NearLookup {
     guard let transaction = executor.transaction, let (keys, valueCount) = entries(executor.evaluation),
       (try? executor.requireReadable(key.index)) != nil
     else { return false }
-    // A transaction's snapshot may have a deleted row whose value the transaction has given to a row elsewhere.
-    if transaction.options.isolation > .readCommitted,
-      transaction.hasWritten(to: key.relation.id, since: SavepointMark(sequence: 0))
-    {
-      return false
-    }
+    if executor.mayHaveValueTwice(in: key.relation.id) { return false }
     try await transaction.takeSnapshot()
     guard case .rows(let condition) = visibility else {
       return try await read([], of: key.relation, at: keys, executor).count == valueCount

@@ -336,7 +336,7 @@ final class RowWriter {
 
   private func send(_ changes: [RowChange], _ parts: RowStore.Parts) async throws(SQLError) {
     guard let store, !changes.isEmpty else { return }
-    _ = foreignWriteCount
+    if foreignWriteCount > 0 { statement.generated?.forgetRandomValues() }
     if let sources = executor.limits.spillSources {
       let rows = changes.compactMap(\.old) + changes.compactMap(\.new)
       sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)

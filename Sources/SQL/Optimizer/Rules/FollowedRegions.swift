@@ -93,11 +93,9 @@ struct FollowedRegions {
           other.index == link.index
             && zip(other.ids, link.ids).allSatisfy { pair in equalities.contains { $0 == pair } }
         }
-        // Two scans of one key say nothing about parents, so no premise would guard the plan.
-        guard let partner, let alignedFrom = [partner.alignedFrom, link.alignedFrom].compactMap(\.self).max() else {
-          continue
-        }
-        planning.nearPremises.rely(onAlignmentFrom: alignedFrom)
+        guard let partner else { continue }
+        planning.nearPremises.rely(onAlignmentFrom: [partner.alignedFrom, link.alignedFrom].compactMap(\.self).max())
+        planning.nearPremises.joinedKeys.insert(link.index)
         if let premise = source.premise { planning.nearPremises.conditions.append(premise) }
         note(given, in: source.scope)
         var scan = given
@@ -132,7 +130,8 @@ struct FollowedRegions {
         let first = column(operands[0], outer), let second = column(operands[1], outer)
       else { return [] }
       let columns = condition.replacing { if case .parameter(_, let type) = $0 { .column(-1, type) } else { nil } }
-      guard columns.equalColumns != nil || operands.allSatisfy(\.isIntegerColumn) else { return [] }
+      let areTexts = operands.allSatisfy { $0.type.kind == .text }
+      guard columns.equalColumns != nil || areTexts || operands.allSatisfy(\.isIntegerColumn) else { return [] }
       return [(first, second), (second, first)]
     }
   }

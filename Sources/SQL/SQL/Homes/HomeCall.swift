@@ -46,7 +46,9 @@ struct HomeCall {
     note(.seed, if: session.seededRandom != nil)
     note(.readOnly, if: session.settings.isReadOnly)
     note(.openPortals, if: session.portals.contains { $0 !== portal && !$0.isDone })
-    note(.constraintModes, if: session.transaction?.deferred?.events.hasModes == true)
+    note(
+      .constraintModes,
+      if: session.transaction?.deferred.map { $0.events.hasModes || $0.events.scattered.isLoose } == true)
     note(.ownStatistics, if: session.transaction?.statistics != nil)
     // A function among its slots may have changed the settings under which it was bound.
     note(.formerSettings, if: statement.settingsGeneration != session.planGeneration || statement.keepsOldLiterals)

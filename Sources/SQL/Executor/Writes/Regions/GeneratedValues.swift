@@ -9,9 +9,11 @@ final class GeneratedValues: Sendable {
   struct Value: Hashable {
     var index: TableID
     var value: GroupKey
+    var isRandom: Bool
 
     init(of key: GeneratedKey, in row: Row) {
       index = key.index
+      isRandom = key.sequence == nil
       value = GroupKey([row[key.position]])
     }
   }
@@ -37,6 +39,9 @@ final class GeneratedValues: Sendable {
   }
 
   func contains(_ value: Value) -> Bool { values.withLock { $0.contains(value) } }
+
+  /// Call it when a trigger has written to the table. It may have stored a row with one of these values, and raised no mark for it.
+  func forgetRandomValues() { values.withLock { $0 = $0.filter { !$0.isRandom } } }
 
   /// A second row with one of these values has not got it from the server.
   func remove(_ stored: Set<Value>) { values.withLock { $0.subtract(stored) } }

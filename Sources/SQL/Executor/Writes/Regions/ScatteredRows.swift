@@ -1,3 +1,5 @@
+import Keys
+import Operations
 import Schema
 
 /// The partitions in which a transaction may have rows that do not lie with their parents.
@@ -9,10 +11,15 @@ package struct ScatteredRows: Sendable {
   /// Where keys that rows follow have gone away, and where some have come.
   private var vacated: Set<Int16> = []
   private var taken: Set<Int16> = []
+  /// By table, the ends of the writes that have moved rows to their parents.
+  var gatherings: [TableID: [SavepointMark]] = [:]
 
   var numbers: Set<Int16> { strays.union(vacated.filter { number in taken.contains { $0 != number } }) }
 
   package var isEmpty: Bool { strays.isEmpty && (vacated.isEmpty || numbers.isEmpty) }
+
+  /// Whether a later write of the transaction may scatter rows.
+  package var isLoose: Bool { !strays.isEmpty || !vacated.isEmpty }
 
   mutating func note(strayIn number: Int16?) {
     if let number { strays.insert(number) }
