@@ -121,6 +121,9 @@ struct ConstraintBuilder {
     constraint.name = constraint.name ?? DerivedName.of(table.name, [], "pkey")
     var new = try unique(
       constraint, columns: columns, includes: constraint.keyIncludes, nullsAreEqual: false, deferral: deferral)
+    if new.method?.isGlobal == true {
+      try context.catalog.requireUpgrade(for: "global primary keys", to: ClusterVersion.regionalTables)
+    }
     new.isPrimaryKey = true
     return new
   }

@@ -68,6 +68,24 @@ struct GlobalKeyTests {
     #expect(try us.run("DELETE FROM accounts WHERE lower(email) = 'ann' RETURNING id") == "1")
   }
 
+  @Test("may be a primary key, and the target of a foreign key")
+  func referenced() throws {
+    try eu.run(
+      """
+      CREATE TABLE cards (id int8 PRIMARY KEY WITH (global), region text, account int8 REFERENCES accounts (id) ON DELETE CASCADE)
+        PARTITION BY LIST (region);
+      CREATE TABLE cards_eu PARTITION OF cards FOR VALUES IN ('eu') TABLESPACE eu;
+      CREATE TABLE cards_us PARTITION OF cards FOR VALUES IN ('us') TABLESPACE us;
+      INSERT INTO cards VALUES (1, 'eu', 1), (2, 'eu', 2), (3, 'us', 3)
+      """)
+    for (row, state) in [("(1, 'us', 1)", SQLState.uniqueViolation), ("(4, 'eu', 9)", .foreignKeyViolation)] {
+      let error = #expect(throws: SQLError.self) { try eu.run("INSERT INTO cards VALUES \(row)") }
+      #expect(error?.state == state)
+    }
+    try eu.run("UPDATE accounts SET region = 'us' WHERE id = 1; DELETE FROM accounts WHERE id > 1")
+    #expect(try us.run("SELECT id FROM cards") == "1")
+  }
+
   @Test("takes one round of probes for all claims, and none for a move")
   func roundTrips() throws {
     for (sql, count) in [

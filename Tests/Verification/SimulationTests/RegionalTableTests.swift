@@ -55,7 +55,7 @@ struct RegionalTableTests {
       ("SELECT (SELECT count(*) FROM orders WHERE account = a.id) FROM accounts a WHERE id = 1", "2"),
       (#"SELECT count(*) FROM lines WHERE "order" = 1 AND item = 9"#, "0"),
       (
-        "UPDATE orders SET account = 1 WHERE id IN (SELECT id FROM orders WHERE account = 1 ORDER BY id LIMIT 1) RETURNING id",
+        "UPDATE orders SET account = 1 WHERE id IN (SELECT id FROM orders WHERE account = 1 AND id < 2) RETURNING id",
         "1"
       ),
       ("INSERT INTO orders (account) VALUES (1) RETURNING account", "1"),

@@ -44,9 +44,9 @@ struct CompiledLock: Sendable {
       if !rows.isEmpty { executor.rowLockFlag?.set() }
       return counted(ListedRows(rows), as: scan.node, executor)
     }
-    var rows = try await lockInSteps(scan, for: link, in: transaction, executor, demand)
-    if !followers.isEmpty { rows = RowGathering.watching(rows, lockedIn: followers, executor) }
-    return executor.rowLockFlag?.watching(rows) ?? rows
+    let beginning = executor.beginning ?? transaction.mark()
+    let rows = try await lockInSteps(scan, for: link, in: transaction, executor, demand)
+    return executor.rowLockFlag?.watching(rows, of: followers, in: transaction, since: beginning) ?? rows
   }
 
   /// - Parameter scan: set where the tablets may test and lock the rows.

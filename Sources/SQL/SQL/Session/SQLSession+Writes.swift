@@ -19,6 +19,7 @@ extension SQLSession {
 
   /// The executor of a new statement that changes rows.
   func writing(_ given: consuming Executor, sink: any ResultSink) -> Executor {
+    if !portals.isEmpty { transaction?.watchLocks(of: &given) }
     prepareWrites(of: &given, reading: .nothing, sink: sink)
     return given
   }

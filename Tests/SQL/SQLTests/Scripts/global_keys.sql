@@ -240,13 +240,11 @@ ERROR: 0A000: this form of ALTER TABLE (ResetRelOptions) is not supported
 
 CREATE TABLE b (email citext REFERENCES a (email));
 ----
-ERROR: 0A000: a foreign key to a global key is not supported
-POSITION: 30
-HINT: Refer to a key that includes the partition key.
+ERROR: 55000: foreign keys to global keys need cluster version 14
+HINT: Upgrade all nodes, then run apus upgrade finalize.
 
 CREATE TABLE b (id int PRIMARY KEY WITH (global), region text) PARTITION BY LIST (region);
 ----
-ERROR: 0A000: a global primary key is not supported
-POSITION: 24
-HINT: Add the partition key to it, and declare UNIQUE (…) WITH (global) beside it.
+ERROR: 55000: global primary keys need cluster version 14
+HINT: Upgrade all nodes, then run apus upgrade finalize.
 

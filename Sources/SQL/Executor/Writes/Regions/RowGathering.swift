@@ -53,24 +53,6 @@ struct RowGathering {
     }
   }
 
-  /// The same rows of a query that locks them one after the other. A lock would not find a row that has moved since the query began.
-  /// - Returns: an operator that throws 0A000 then.
-  static func watching(_ rows: any Operator, lockedIn tables: [TableDescriptor], _ executor: Executor) -> any Operator {
-    guard let deferred = executor.writing?.deferred, let transaction = executor.transaction else { return rows }
-    let beginning = executor.beginning ?? transaction.mark()
-    return AwaitedRows(rows: { () throws(SQLError) in
-      let next = try await rows.nextRows()
-      for table in tables {
-        let marks = deferred.scattered.gatherings[table.id] ?? []
-        guard marks.contains(where: { $0 > beginning && !transaction.hasUndone(before: $0) }) else { continue }
-        throw SQLError(
-          .featureNotSupported, "rows of \"\(table.name)\" cannot move to another region while a query locks them",
-          hint: "Read all rows of the query first.")
-      }
-      return next
-    })
-  }
-
   private func locator(of key: ForeignKey, in child: TableDescriptor) throws(SQLError) -> KeyLocator {
     KeyLocator(keys: try ReferencedKeys(of: key, on: child, in: executor.catalog), child: child, keyValues: keyValues)
   }
@@ -120,7 +102,7 @@ struct RowGathering {
     let began = keyValues.mark()
     executor.limits.spillSources?.add(table.allKeys, in: executor.catalog)
     try await store.write(changes)
-    if !changes.isEmpty { statement.deferred.scattered.gatherings[table.id, default: []].append(keyValues.mark()) }
+    if !changes.isEmpty { executor.rowLockFlag?.noteMove(in: table.id, before: keyValues.mark()) }
     for change in changes {
       statement.deferred.scattered.note(change, of: table, followed: table.keyPositions)
       for moves in statement.moves where moves.table == table.id {

@@ -1,5 +1,3 @@
-import Keys
-import Operations
 import Schema
 
 /// The partitions in which a transaction may have rows that do not lie with their parents.
@@ -11,8 +9,6 @@ package struct ScatteredRows: Sendable {
   /// Where keys that rows follow have gone away, and where some have come.
   private var vacated: Set<Int16> = []
   private var taken: Set<Int16> = []
-  /// By table, the ends of the writes that have moved rows to their parents.
-  var gatherings: [TableID: [SavepointMark]] = [:]
 
   var numbers: Set<Int16> { strays.union(vacated.filter { number in taken.contains { $0 != number } }) }
 
