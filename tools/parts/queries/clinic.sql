@@ -1,5 +1,4 @@
 -- The statements of `tools/bench statements --schema clinic`, over the tables of clinic.py, in the format of statements.sql.
--- They are held out: when you tune the optimizer, read only the summary of their times.
 
 -- finders
 SELECT p.* FROM patients p WHERE p.clinic_id = 3 AND p.number = 412 AND p.deleted_on IS NULL LIMIT 1

@@ -200,7 +200,7 @@ STATEMENTS = [
         "withdraw a price",
         "INSERT INTO prices VALUES ({n}, 1); DELETE FROM prices WHERE item = {n}",
         {"prices": Use.DELETE},
-        None,
+        10,
     ),
     Statement(
         "read a distant account",
@@ -213,7 +213,7 @@ STATEMENTS = [
         "UPDATE accounts SET region = CASE region WHEN '{r}' THEN '{other}' ELSE '{r}' END "
         "WHERE region IN ('{r}', '{other}') AND id = -{place}",
         PAYMENT | {"accounts_{other}": Use.UPDATE},
-        None,
+        12,
     ),
     Statement(
         "insert with a distant index", "INSERT INTO coupons VALUES ({n}, {n})", {"coupons": Use.INSERT}, None, "TABLE coupons"
