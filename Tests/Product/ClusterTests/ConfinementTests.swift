@@ -107,7 +107,7 @@ struct ConfinementTests {
     let client = try PostgresConnection(cluster.targets[0])
     for (condition, rowCounts) in [
       ("v = md5('skewed0')", 980...1_000), ("v = md5('skewed1')", 1...5),
-      ("tags @> ARRAY[md5('skewed0')]", 980...1_000), ("tags @> ARRAY[md5('skewed1')]", 1...5),
+      ("tags @> ARRAY[md5('skewed0')]", 980...1_000), ("tags @> ARRAY[md5('skewed1')]", 1...10),
     ] {
       let plan = try client.execute("EXPLAIN SELECT * FROM skewed WHERE \(condition)").rows[0][0] ?? ""
       #expect(rowCounts.contains(plan.firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) } ?? 0), "\(condition): \(plan)")

@@ -196,6 +196,12 @@ struct RegionalTableTests {
         "DECLARE c CURSOR FOR TABLE orders FOR UPDATE; UPDATE accounts SET country = 'US' WHERE id = 1; FETCH ALL c",
         "0A000"
       ),
+      (
+        """
+        CREATE FUNCTION move() RETURNS int8 LANGUAGE sql AS $$ UPDATE accounts SET country = 'US' WHERE id = 1 RETURNING id $$;
+        DELETE FROM orders WHERE account = move()
+        """, "27000"
+      ),
       ("CREATE VIEW v AS SELECT item FROM lines GROUP BY id; ALTER TABLE lines DROP CONSTRAINT lines_pkey", "2BP01"),
       (
         """
