@@ -359,6 +359,9 @@ let modules: [Target] = [
       "Storage",
       "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ], settings: compact),
+  module(
+    "Verification/UserScripts", ["Node", "Runtime", "SQL", "SQLShell", "Simulation", "CatalogChanges", "Values"],
+    settings: cold),
   module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", "RedisClient", yams], settings: cold),
 
   .executableTarget(
@@ -366,7 +369,7 @@ let modules: [Target] = [
     dependencies: [
       "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations", "Operator",
       "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell", "Schema", "Security", "Server",
-      "Simulation", "Standby", "Subscriptions",
+      "Simulation", "Standby", "Subscriptions", "UserScripts",
       "CCommit", logging, argumentParser,
     ],
     swiftSettings: cold,
@@ -444,6 +447,7 @@ let suites: [Target] = [
       "RedisWire", "Runtime", "Scheduling", "Schema", "Simulation", "Tablet", "TestSupport", "Traces", "Transport",
       "Values", logging,
     ]),
+  suite("Verification/UserScriptsTests", ["Simulation", "UserScripts"]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
   suite(
     "Product/ClusterTests", ["LiveWorkloads", "Mutants", "PostgresClient", "RedisClient", "TestSupport"],

@@ -21,8 +21,12 @@ final class SeedRun: Sendable {
   /// How many seeds a process is given.
   private let share: UInt64
 
-  init(_ seeds: Range<UInt64>, jobs: Int, end: Date?, goesOn: Bool, _ options: [String]) {
-    state = Mutex(State(left: seeds))
+  /// - Parameter totals: of the seeds that have run before.
+  init(
+    _ seeds: Range<UInt64>, after totals: Campaign.Totals = Campaign.Totals(), jobs: Int, end: Date?, goesOn: Bool,
+    _ options: [String]
+  ) {
+    state = Mutex(State(left: seeds, totals: totals))
     (self.jobs, self.end, self.goesOn, self.options) = (jobs, end, goesOn, options)
     share = min(10, max(1, (seeds.upperBound - seeds.lowerBound) / UInt64(jobs)))
   }

@@ -13,6 +13,8 @@ struct SimulateCommand: ParsableCommand {
 
       Each seed draws its number of nodes and regions, and which of --backups, --changes, --standby and --progress it has. \
       With any of these six options, all seeds run as given: on three nodes in one region, unless you say otherwise.
+
+      With --schema, --script and --check it runs your own pgbench scripts, and prints the shortest history that breaks a check.
       """)
 
   @Option(name: .long, help: "How many seeds to run: 100, or the one that is given.")
@@ -65,7 +67,17 @@ struct SimulateCommand: ParsableCommand {
   @Flag(name: .long, help: "Run no faults: count the messages of a tenant's transaction on 3 to 100 nodes, as JSON.")
   var countMessages = false
 
+  @OptionGroup(title: "Your own SQL") var scripts: ScriptOptions
+
   func validate() throws {
+    if scripts.isGiven {
+      guard workload == "all", scale == 1, log == "critical", scenario?.options.isEmpty != false, !countMessages else {
+        throw ValidationError(
+          "--script goes only with --seed, --seeds, --minutes, --faults, --nodes, --regions, --jobs, --keep-going and --json"
+        )
+      }
+      if scripts.topology != nil, scenario != nil { throw ValidationError("--topology takes no --nodes or --regions") }
+    }
     let counts = [
       ("nodes", nodes, countMessages ? 3...100 : Scenario.nodeCounts),
       ("regions", regions, Scenario.regionCounts),
@@ -74,6 +86,9 @@ struct SimulateCommand: ParsableCommand {
       throw ValidationError("--\(name) \(count): \(range.lowerBound) to \(range.upperBound) is expected")
     }
     if countMessages, regions != nil { throw ValidationError("--count-messages takes no --regions") }
+    guard max(seed ?? 0, seeds ?? 0) < 1 << 62 else {
+      throw ValidationError("--seed and --seeds have to be below 2^62")
+    }
     guard seeds != 0 else { throw ValidationError("--seeds 0: at least one is needed") }
     guard (1...1_000).contains(scale) else { throw ValidationError("--scale \(scale): 1 to 1000 is expected") }
     guard (1...1_000).contains(jobs) else { throw ValidationError("--jobs \(jobs): 1 to 1000 is expected") }
@@ -106,8 +121,10 @@ struct SimulateCommand: ParsableCommand {
     campaign.logLevel = Logger.Level(rawValue: log) ?? .critical
     let first = seed ?? (minutes == nil ? 1 : UInt64.random(in: 1...1_000_000_000))
     let count = minutes != nil ? 1 << 60 : seeds ?? (seed == nil ? 100 : 1)
-    if json {
-      try writeOutcomes(campaign, first..<(first + count))
+    if scripts.isGiven {
+      try runScripts(first..<(first + count))
+    } else if json {
+      try writeOutcomes(first..<(first + count)) { try campaign.run(seed: $0) }
     } else if count == 1 {
       try runOne(campaign, seed: first)
     } else {
@@ -115,12 +132,23 @@ struct SimulateCommand: ParsableCommand {
     }
   }
 
+  private func runScripts(_ seeds: Range<UInt64>) throws {
+    var trial = try scripts.trial(on: scenario ?? Scenario())
+    trial.families = try families()
+    if json { return try writeOutcomes(seeds, trial.run) }
+    let flags = scripts.flags + (faults.map { ["--faults=\($0)"] } ?? []) + (scenario?.flags ?? [])
+    try ScriptCampaign(
+      trial: trial, flags: flags, jobs: scripts.mayBeReadAgain ? jobs : nil, end: minutes.map { Date() + $0 * 60 },
+      keepsGoing: keepGoing
+    ).run(seeds)
+  }
+
   /// Runs seeds one after the other, up to the first that fails unless it is to keep going.
-  private func writeOutcomes(_ campaign: Campaign, _ seeds: Range<UInt64>) throws {
+  private func writeOutcomes(_ seeds: Range<UInt64>, _ run: (UInt64) throws -> SimulationRun.Report) throws {
     var hasFailed = false
     for seed in seeds {
       var outcome = SeedOutcome(seed: seed)
-      do { outcome.report = try campaign.run(seed: seed) } catch { outcome.failure = "\(error)" }
+      do { outcome.report = try run(seed) } catch { outcome.failure = "\(error)" }
       say(try outcome.line)
       hasFailed = hasFailed || outcome.failure != nil
       if hasFailed, !keepGoing { break }
@@ -135,7 +163,7 @@ struct SimulateCommand: ParsableCommand {
     do {
       let report = try campaign.run(seed: seed)
       totals.add(report)
-      say("seed \(seed): \(report.workload.rawValue), event hash \(report.eventHash)")
+      say("seed \(seed): \(campaign.workload(of: seed).rawValue), event hash \(report.eventHash)")
       say("scenario     \(campaign.scenario(of: seed).flags.joined(separator: " "))")
     } catch {
       say(failureText(campaign, seed, "\(error)"))

@@ -117,6 +117,8 @@ package enum ClusterVersion {
   package static let returnedLeases: UInt32 = 14
   /// From here on a table may be regional, and a foreign key may refer to a global key.
   package static let regionalTables: UInt32 = 14
+  /// From here on a home reports the random values, times and sequence values that its statement has taken.
+  package static let reportedDraws: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

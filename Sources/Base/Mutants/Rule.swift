@@ -47,6 +47,8 @@
     case standbysCopyNewStorages
     /// An old primary restores the rows that its lost writes have changed or deleted.
     case rewindsRestoreRows
+    /// A session replays no transaction whose commit may have happened.
+    case replaysAwaitSettlement
 
     // MARK: Answers are right
 
@@ -112,6 +114,8 @@
     case digitsAreASCII
     /// A serial default sets `lastval` and `currval`.
     case defaultsSetLastValue
+    /// A replay fails unless its statements yield the rows that the client has got.
+    case replaysCompareDigests
 
     // MARK: Statements do not fail without need
 

@@ -33,6 +33,10 @@ extension SQLError {
     case lacksHistory = 19
     /// The statement needs a region that does not answer. Another node would do no better.
     case lostRegion = 20
+    /// A statement has named a version of a table, or a tablet, that is no longer the current one.
+    case changedTable = 21
+    /// A tablet's leader does not know the transaction any more.
+    case lostLocks = 22
   }
 
   package func with(_ cause: Cause?) -> SQLError {

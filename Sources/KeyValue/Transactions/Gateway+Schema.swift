@@ -206,7 +206,7 @@ extension Gateway {
     return claimant(of: table, before: transaction, in: catalog).flatMap { transaction?.uses(table) == true ? nil : $0 }
   }
 
-  /// Nil also where the claimant waits for the transaction in another table that it has claimed.
+  /// Nil also where the claimant waits for the transaction in another table that it has claimed, or for its `LOCK TABLE`.
   func claimant(of table: TableID, before transaction: GatewayTransaction?, in catalog: CatalogSnapshot)
     -> TransactionID?
   {
@@ -214,6 +214,10 @@ extension Gateway {
       return nil
     }
     let claimed = claims.tables(of: found, in: catalog, now: router.now)
+    if lockingSessions[transaction?.options.processID]?.explicit.contains(where: { claimed.contains($0.table) }) == true
+    {
+      return nil
+    }
     return claimed.contains { $0 != table && transaction?.uses($0) == true } ? nil : found
   }
 

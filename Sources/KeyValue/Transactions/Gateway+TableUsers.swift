@@ -9,14 +9,35 @@ import Tablet
 import Values
 
 /// A statement that changes a table waits first for the transactions that have written to it, or locked rows of it: as long
-/// as they take, or its `lock_timeout` says. Readers have snapshots, and hold up no change.
+/// as they take, or its `lock_timeout` says. It also waits for the sessions whose `LOCK TABLE` excludes it.
 ///
 /// Once the catalog has the change, they have a few seconds left (`requireCatalog`). That is for those who come in between.
 extension Gateway {
+  package func mind(_ locks: SessionLocks) { lockingSessions.add(locks) }
+
+  package func awaitLocks(
+    on tables: [TableID], before session: SessionLocks, in id: TransactionID?, options: TransactionOptions,
+    deadline: Deadline?
+  ) async throws(SQLError) {
+    var request = TableUsersRequest(tables: [], claimant: TransactionID(start: .zero, client: 0, gateway: router.node))
+    request.locks = LockQuestion(
+      tables: tables, mode: session.mode, session: session.processID, includesQueries: true,
+      held: session.explicit.filter { $0.mode == .accessExclusive }.map(\.table))
+    var holders = await users(request)
+    if holders.isEmpty { return }
+    // For the search for deadlocks, and for those who ask who waits.
+    let waiting = id.flatMap { transactions[$0] } ?? beginTransaction(options)
+    defer { if waiting.id != id { transactions.remove(waiting.id) } }
+    try await wait(for: waiting, on: tables[0], deadline: deadline) {
+      holders = await self.users(request).filter(holders.contains)
+      return holders
+    }
+  }
+
   func awaitUsers(
     of change: CatalogChange, options: TransactionOptions, deadline: Deadline?
   ) async throws(SQLError) {
-    let question = question(before: change, by: nil)
+    let question = question(before: change, by: nil, in: options.processID)
     // A transaction that is changing a table ends first, since others may use the table after it.
     for id in question?.tables ?? [change.changedTable].compactMap({ $0 }) where catalog.holder(of: id) != nil {
       try await wait(for: nil, on: id, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds, deadline: deadline) {
@@ -39,7 +60,7 @@ extension Gateway {
   func awaitUsers(
     before change: CatalogChange, by transaction: GatewayTransaction, deadline: Deadline?
   ) async throws(SQLError) {
-    guard let question = question(before: change, by: transaction) else { return }
+    guard let question = question(before: change, by: transaction, in: transaction.options.processID) else { return }
     try await awaitUsers(question, for: transaction, deadline: deadline)
   }
 
@@ -67,7 +88,9 @@ extension Gateway {
   }
 
   /// What is to be asked of all nodes before a change; nil where no transaction can be in its way.
-  private func question(before change: CatalogChange, by transaction: GatewayTransaction?) -> TableUsersRequest? {
+  private func question(before change: CatalogChange, by transaction: GatewayTransaction?, in processID: Int32?)
+    -> TableUsersRequest?
+  {
     let catalog = catalog
     var request = TableUsersRequest(tables: [], claimant: TransactionID(start: .zero, client: 0, gateway: router.node))
     switch change.unwrapped {
@@ -93,7 +116,17 @@ extension Gateway {
       catalog.tables[id].map(\.isTable) ?? false
         && (transaction == nil || catalog.pending[id]?.owner != transaction?.id)
     }
-    return request.tables.isEmpty ? nil : request
+    if request.tables.isEmpty { return nil }
+    guard let session = lockingSessions[processID] else { return request }
+    // The table that a foreign key refers to gets a weaker lock than the statement's own table.
+    let locked =
+      switch change.unwrapped {
+      case .createTable: [TableID]()
+      case .alterTable(let own, _): request.tables.filter { $0 == own }
+      default: request.tables
+      }
+    request.locks = LockQuestion(tables: locked, mode: session.mode, session: session.processID)
+    return request
   }
 
   // MARK: Asking
@@ -108,10 +141,22 @@ extension Gateway {
 
   func ownUsers(_ request: TableUsersRequest) -> [TransactionID] {
     if request.isClaim { claims.claim(request.tables, for: request.claimant, in: catalog, now: router.now) }
-    return transactions.all.filter { transaction in
+    let users = transactions.all.filter { transaction in
       transaction.id != request.claimant
         && request.tables.contains { transaction.uses($0, writing: request.isOfWriters) }
-    }.map(\.id)
+    }
+    let holders = lockingSessions.all.filter { session in
+      request.locks?.concerns(session) == true && !users.contains { $0.options.processID == session.processID }
+    }
+    return users.map(\.id) + holders.compactMap(holder)
+  }
+
+  /// A session that has only read may have no transaction here, and reports of waits need one.
+  private func holder(of session: SessionLocks) -> TransactionID? {
+    session.holder {
+      let id = beginTransaction(TransactionOptions(isReadOnly: true, processID: session.processID)).id
+      return (id, { [transactions] in transactions.remove(id) })
+    }
   }
 }
 
@@ -134,6 +179,8 @@ struct TableUsersRequest: Sendable {
   var excludesOthers = true
   /// Transactions that have nothing in the tables yet are to wait for the claimant.
   var isClaim = false
+  /// Nodes of cluster version 13 do not read it.
+  var locks: LockQuestion?
 
   func encoded() -> [UInt8] {
     var writer = ByteWriter()
@@ -141,6 +188,7 @@ struct TableUsersRequest: Sendable {
     writer.write(claimant)
     writer.write(isOfWriters)
     writer.write(isClaim)
+    locks?.write(to: &writer)
     return writer.bytes
   }
 }
@@ -152,5 +200,6 @@ extension TableUsersRequest {
     self.init(tables: tables, claimant: try reader.readTransactionID())
     isOfWriters = try reader.readBool()
     isClaim = try reader.readBool()
+    if !reader.isAtEnd { locks = try LockQuestion(from: &reader) }
   }
 }

@@ -28,6 +28,7 @@ package final class Gateway: DataPlane, Sendable {
   let turns = NotificationTurns()
   let regionalSnapshots = RegionalSnapshots()
   let claims = TableClaims()
+  let lockingSessions = LockingSessions()
   let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()
   let parts = PartService()
@@ -68,7 +69,8 @@ package final class Gateway: DataPlane, Sendable {
   static func changed(_ name: String) -> SQLError {
     SQLError(
       .serializationFailure, "could not run the statement because table \"\(name)\" was changed by another one",
-      hint: "Run the statement again.")
+      hint: "Run the statement again."
+    ).with(.changedTable)
   }
 
   /// What a statement is told where a tablet's leader knows another version of its table. It will be planned anew, so it

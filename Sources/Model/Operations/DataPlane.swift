@@ -86,6 +86,17 @@ package protocol DataPlane: AnyObject, Sendable {
   /// How many bytes the rows of each table, partition and index take, about; asks all live nodes.
   func relationSizes() async -> [TableID: UInt64]
 
+  /// From now on the statements of all nodes mind the table locks of this session.
+  func mind(_ locks: SessionLocks)
+
+  /// Returns when the other sessions' present locks on some tables have ended, as far as they cross the mode of a session's statement.
+  /// It holds up no session meanwhile.
+  /// - Parameter transaction: that of the waiting statement, if it has begun.
+  func awaitLocks(
+    on tables: [TableID], before session: SessionLocks, in transaction: TransactionID?, options: TransactionOptions,
+    deadline: Deadline?
+  ) async throws(SQLError)
+
   /// The transactions that all live nodes' gateways have open, oldest first; skips nodes that do not answer in time.
   func openTransactions() async -> [TransactionActivity]
   /// The readers of all nodes that keep history from being collected, oldest first.
@@ -134,6 +145,11 @@ extension DataPlane {
   package var catalogIsCurrent: Bool { true }
   package func requireCurrentCatalog(deadline: Deadline?) async throws(SQLError) {}
   package func relationSizes() async -> [TableID: UInt64] { [:] }
+  package func mind(_ locks: SessionLocks) {}
+  package func awaitLocks(
+    on tables: [TableID], before session: SessionLocks, in transaction: TransactionID?, options: TransactionOptions,
+    deadline: Deadline?
+  ) async throws(SQLError) {}
   package func openTransactions() async -> [TransactionActivity] { [] }
   package func historyHolds() async -> [HistoryHold] { [] }
   package func replicationSlots() async -> [ReplicationSlot] { [] }

@@ -9,6 +9,16 @@ package struct TableLock: Hashable, Sendable {
 
     package static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 
+    /// Whether one of the two is a mode of statements that read and write rows, and the other one excludes it (PostgreSQL manual, 13.3.1).
+    package func crosses(_ other: Mode) -> Bool {
+      switch min(self, other) {
+      case .accessShare: max(self, other) == .accessExclusive
+      case .rowShare: max(self, other) >= .exclusive
+      case .rowExclusive: max(self, other) >= .share
+      default: false
+      }
+    }
+
     package var name: String {
       switch self {
       case .accessShare: "AccessShareLock"

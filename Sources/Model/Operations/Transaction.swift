@@ -190,6 +190,13 @@ package protocol Transaction: AnyObject, Sendable {
 
   /// Keeps the history of the statement's snapshot for as long as the result lives, also under later statements.
   func holdSnapshot() -> (any AnyObject & Sendable)?
+
+  /// Waits for a change of a table as a lock of its rows does, and keeps later changes waiting. It locks no row.
+  /// - Throws: 40001 where the table has another version by then.
+  func willLock(_ table: TableDescriptor, deadline: Deadline?) async throws(SQLError)
+
+  /// - Throws: 40001 where one of its tablets has lost its locks, while another one has gone on answering.
+  func confirmLocks() async throws(SQLError)
 }
 
 extension Transaction {
@@ -197,6 +204,8 @@ extension Transaction {
   package func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool { false }
   package func suspendStatement() -> @Sendable () -> Void { {} }
   package func holdSnapshot() -> (any AnyObject & Sendable)? { nil }
+  package func willLock(_ table: TableDescriptor, deadline: Deadline?) async throws(SQLError) {}
+  package func confirmLocks() async throws(SQLError) {}
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
   package func confirmSnapshot(of table: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
     !mayMissRows(of: table)

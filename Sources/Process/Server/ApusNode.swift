@@ -183,6 +183,7 @@ package final class ApusNode: Sendable {
     limits.logMinDurationMilliseconds = configuration.logMinDurationMilliseconds
     limits.tracer = traces?.tracer
     limits.logSlowStatement = { $0.write(to: logger) }
+    limits.logReplay = { $0.write(to: logger) }
     let encryption = ClusterEncryption(node: node)
     encryption.serve()
     limits.rotateKeys = encryption.rotate

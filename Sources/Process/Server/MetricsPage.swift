@@ -147,6 +147,13 @@ struct MetricsPage {
       "apus_sql_statement_restarts_total",
       "Statements that lost against another transaction and ran again by themselves.",
       Double(sessions.statementRestarts))
+    page.begin(
+      "apus_sql_replays_total", "Transactions that lost their locks or their plans, by what came of a replay.",
+      "counter")
+    let replays = sessions.replays.withLock { $0 }
+    for outcome in ReplayOutcome.allCases {
+      page.sample("apus_sql_replays_total", Double(replays[outcome] ?? 0), [("outcome", outcome.rawValue)])
+    }
     page.counter(
       "apus_sql_lifted_statements_total", "Statements sent as text that ran with a cached plan for other literals.",
       Double(sessions.liftedRuns))

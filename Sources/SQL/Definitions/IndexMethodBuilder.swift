@@ -19,6 +19,12 @@ extension IndexMethod {
     if isOfVectors { try VectorClass.require(options: options) }
     let isExclusion = syntax.keys.first?.exclusionOperator != nil
     guard syntax.method != .btree || isExclusion else {
+      for (given, key) in zip(syntax.keys, keys) where syntax.isUnique && key.expression.type.kind != .char {
+        // It would make values equal that differ in blanks at their ends.
+        guard let name = given.operatorClass, name.hasPrefix("bpchar_") else { continue }
+        throw .unsupported(
+          "the operator class \"\(name)\" in a unique index on another type", hint: "Index rtrim of the column.")
+      }
       let classes = zip(syntax.keys, keys).map { Key(ofBtree: $0.operatorClass, for: $1.expression.type) }
       guard !options.isEmpty || classes.contains(where: \.isChosen),
         catalog.clusterVersion >= ClusterVersion.applications

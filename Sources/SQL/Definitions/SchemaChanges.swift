@@ -72,7 +72,7 @@ package struct SchemaChanges: Sendable {
     let made = version.map { CatalogChange.made(change, from: $0) } ?? change
     if let transaction {
       let result = try await transaction.change(made, deadline: deadline)
-      if let table = change.changedTable { activity.holds(table) }
+      if let table = change.changedTable { activity.tableLocks.add(table) }
       return result
     }
     let result = try await dataPlane.change(made, options: options, deadline: deadline)

@@ -192,6 +192,15 @@ package final class DatabasePlane: DataPlane {
   package func clusterStatus() async -> ClusterStatus { await outer.clusterStatus() }
   package func beginNotificationTurn() -> (any NotificationTurn)? { outer.beginNotificationTurn() }
   package func tell(_ messages: [ChannelMessage]) async { await outer.tell(messages) }
+  package func mind(_ locks: SessionLocks) { outer.mind(locks) }
+
+  package func awaitLocks(
+    on tables: [TableID], before session: SessionLocks, in transaction: TransactionID?, options: TransactionOptions,
+    deadline: Deadline?
+  ) async throws(SQLError) {
+    try await outer.awaitLocks(on: tables, before: session, in: transaction, options: options, deadline: deadline)
+  }
+
   package func relationSizes() async -> [TableID: UInt64] { await outer.relationSizes() }
   package func openTransactions() async -> [TransactionActivity] { await outer.openTransactions() }
   package func historyHolds() async -> [HistoryHold] { await outer.historyHolds() }
@@ -316,6 +325,10 @@ private final class DatabaseTransaction: Transaction {
   func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { cluster.beginStatement(reading: scope) }
   func suspendStatement() -> @Sendable () -> Void { cluster.suspendStatement() }
   func holdSnapshot() -> (any AnyObject & Sendable)? { cluster.holdSnapshot() }
+  func confirmLocks() async throws(SQLError) { try await cluster.confirmLocks() }
+  func willLock(_ table: TableDescriptor, deadline: Deadline?) async throws(SQLError) {
+    try await cluster.willLock(table, deadline: deadline)
+  }
   func fixSnapshot() async throws(SQLError) { try await cluster.fixSnapshot() }
   func takeSnapshot() async throws(SQLError) { try await cluster.takeSnapshot() }
   func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> Bool {

@@ -27,9 +27,6 @@ package final class SessionActivity: Sendable {
     var isUpkeep = false
     var advisoryLocks: [AdvisoryLock.Key: [AdvisoryLock]] = [:]
     var changedTable: UInt32?
-    var lockMode = TableLock.Mode.accessExclusive
-    /// Oldest first.
-    var tableLocks: [TableLock] = []
     var progress: WorkProgress?
     var awaitsAdmission = false
     var counts = SessionCounts(sessions: 1, open: 1)
@@ -40,11 +37,13 @@ package final class SessionActivity: Sendable {
   package let database: String
   package let processID: Int32
   package let startMicroseconds: UInt64
+  package let tableLocks: SessionLocks
   private let state: Mutex<Moment>
 
   package init(facts: SessionFacts, startMicroseconds: UInt64) {
     (user, database, processID) = (facts.user, facts.database, facts.processID)
     self.startMicroseconds = startMicroseconds
+    tableLocks = SessionLocks(processID: facts.processID)
     state = Mutex(Moment(stateChange: startMicroseconds))
   }
 
@@ -60,12 +59,12 @@ package final class SessionActivity: Sendable {
       ($0.key.space, $0.key.number) < ($1.key.space, $1.key.number)
     }.flatMap(\.value)
     status.isUpkeep = now.isUpkeep
-    status.tableLocks = now.tableLocks
+    for lock in tableLocks.all where !status.tableLocks.contains(lock) { status.tableLocks.append(lock) }
     status.awaitsAdmission = now.awaitsAdmission
-    if let table = now.changedTable.map({ TableID($0) }),
-      !now.tableLocks.contains(TableLock(table, now.lockMode, isGranted: true))
+    if let table = now.changedTable.map({ TableID($0) }), case let mode = tableLocks.mode,
+      !status.tableLocks.contains(TableLock(table, mode, isGranted: true))
     {
-      status.tableLocks.append(TableLock(table, now.lockMode, isGranted: false))
+      status.tableLocks.append(TableLock(table, mode, isGranted: false))
     }
     status.query = SQLParser.redacted(
       String(decoding: now.query.utf8.prefix(SessionStatus.queryBytesMax), as: UTF8.self))
@@ -114,27 +113,6 @@ package final class SessionActivity: Sendable {
 
   /// The session waits for a change of a table's definition to reach everybody; nil: it does no more.
   package func changes(_ table: TableID?) { state.withLock { $0.changedTable = table?.rawValue } }
-
-  /// The mode in which the running statement locks the tables that it changes.
-  package var lockMode: TableLock.Mode {
-    get { state.withLock { $0.lockMode } }
-    set { state.withLock { $0.lockMode = newValue } }
-  }
-
-  /// The session's transaction has locked a table in `lockMode`.
-  package func holds(_ table: TableID) {
-    state.withLock { state in
-      let lock = TableLock(table, state.lockMode, isGranted: true)
-      if !state.tableLocks.contains(lock) { state.tableLocks.append(lock) }
-    }
-  }
-
-  package var tableLockCount: Int { state.withLock { $0.tableLocks.count } }
-
-  /// - Parameter count: `tableLockCount` at the savepoint to which the transaction rolls back.
-  package func releaseTables(keeping count: Int = 0) {
-    state.withLock { $0.tableLocks.removeLast(max(0, $0.tableLocks.count - count)) }
-  }
 
   /// The advisory locks on a key that the session holds or waits for.
   package func has(_ locks: [AdvisoryLock], on key: AdvisoryLock.Key) {
@@ -187,6 +165,8 @@ package final class SessionRegistry: Sendable {
   private let connectedMonitor = Mutex<(any MonitorPlane)?>(nil)
   private let lifted = Atomic<UInt64>(0)
   private let restarts = Atomic<UInt64>(0)
+  /// How often a transaction could have been replayed, by what came of it.
+  package let replays = Mutex<[ReplayOutcome: Int]>([:])
 
   package init() {}
 

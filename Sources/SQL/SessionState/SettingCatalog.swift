@@ -82,6 +82,9 @@ enum SettingCatalog {
         "apus.home_region_only", .boolean, "off", client,
         "Restricts new transactions to tablets in this node's region, so that they wait for no other region."),
       setting(
+        "apus.replay", .boolean, "on", client,
+        "Runs a READ COMMITTED transaction again that has lost its locks, if its client cannot tell."),
+      setting(
         "apus.disabled_rule", .choice(["none"] + PlanSettings.Rule.allCases.map(\.rawValue)), "none", client,
         "Turns one of the optimizer's rules off, to find out whether it causes a fault."),
       setting(

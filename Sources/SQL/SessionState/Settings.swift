@@ -44,6 +44,8 @@ package struct Settings: Sendable {
   private var readStaleness = 0
   private var followerStaleness = 0
   package private(set) var isHomeRegionOnly = false
+  /// `apus.replay`.
+  package private(set) var replays = true
   /// `apus.optimize`.
   package private(set) var optimizes = true
   package private(set) var planning = PlanSettings()
@@ -468,6 +470,7 @@ package struct Settings: Sendable {
     copyRowsPerTransaction = Int(current("apus.copy_rows_per_transaction")) ?? 0
     parts.readTime = current("apus.read_time").isEmpty ? nil : current("apus.read_time")
     hasReadTime = readTime != nil
+    replays = current("apus.replay") == "on"
     isHomeRegionOnly = current("apus.home_region_only") == "on"
     readStaleness = SettingParser.base(current("apus.read_staleness"), .milliseconds)
     followerStaleness =

@@ -20,6 +20,7 @@ package struct Campaign: Sendable {
     package var committedEntries = 0
     package var faults: [FaultPlan.Family: Int] = [:]
     package var probes: [String: UInt64] = [:]
+    package var outcomes: [String: Int] = [:]
 
     package init() {}
 
@@ -31,6 +32,7 @@ package struct Campaign: Sendable {
       steps += report.steps
       committedEntries += report.committedEntries
       faults.merge(report.faults) { $0 + $1 }
+      outcomes.merge(report.outcomes) { $0 + $1 }
       probes.merge(report.probes) { $0 + $1 }
     }
   }

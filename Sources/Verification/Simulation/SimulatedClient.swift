@@ -52,6 +52,15 @@ package struct SimulatedClient: Sendable {
     guard let core = registry.core(of: node) else { return .notSent }
     // Some connections break early, and the node hears of it as a cancel.
     let patience = oneIn(20) ? random(below: 50_000_000) : patienceNanoseconds
+    return await ask(core, patienceNanoseconds: patience, body)
+  }
+
+  /// The same for a request that has arrived at a node.
+  func ask<Value: Sendable>(
+    _ core: NodeCore, patienceNanoseconds patience: UInt64,
+    _ body: @escaping @Sendable (NodeCore) async throws(SQLError) -> Value
+  ) async -> Reply<Value> {
+    let node = Int(core.identity.node.rawValue)
     let wayBack = 20_000 + random(below: 500_000)
     return await withCheckedContinuation { continuation in
       let pending = PendingReply<Value>(continuation)

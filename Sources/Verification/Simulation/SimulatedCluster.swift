@@ -88,6 +88,10 @@ package final class SimulatedCluster {
 
   /// Of nodes that are not in region `r`.
   package var regions: [Int: String] = [:]
+  /// Of nodes that are not in cloud `sim`, and in a zone of their own.
+  package var places: [Int: (cloud: String, zone: String)] = [:]
+  /// Hears of each fault and each repair.
+  package var observer: ((_ event: String) -> Void)?
   /// Event loops of a node.
   package var loops: (_ node: Int) -> Int = { _ in 1 }
   /// The cluster versions that a node knows when it starts next, if it runs another release than this one.
@@ -109,8 +113,9 @@ package final class SimulatedCluster {
       for founder in founders { members[NodeID(UInt32(founder))] = Self.address(of: founder) }
     }
     var configuration = NodeCoreConfiguration(
-      node: NodeID(UInt32(node)), cluster: ClusterID(high: 1, low: 2), cloud: "sim", region: region(of: node),
-      zone: "z\(node)",
+      node: NodeID(UInt32(node)), cluster: ClusterID(high: 1, low: 2), cloud: places[node]?.cloud ?? "sim",
+      region: region(of: node),
+      zone: places[node]?.zone ?? "z\(node)",
       dataDirectory: Self.dataDirectory, listen: Self.address(of: node), advertise: Self.address(of: node),
       sqlAddress: Address(host: "node\(node)", port: 5433), httpAddress: Address(host: "node\(node)", port: 8433),
       members: members)
@@ -483,6 +488,7 @@ package final class SimulatedCluster {
 
   /// Says what is broken, or mended, among what the nodes log.
   func note(_ event: String) {
+    observer?(event)
     let offsets = members.map { "\(world.clock(of: $0).wallOffsetMicroseconds / 1_000)" }.joined(separator: ", ")
     logger.notice(
       "fault", metadata: ["event": "\(event)", "at_us": "\(world.nowNanoseconds / 1_000)", "clocks_ms": "\(offsets)"])

@@ -12,7 +12,8 @@ import Values
 /// held against the committed log; then all nodes lose power at once, come back, and must say the same again.
 package struct SimulationRun {
   package struct Settings: Sendable {
-    package var workload: WorkloadKind
+    /// Nil for a workload that the caller of `run` makes.
+    package var workload: WorkloadKind?
     package var nodes = 3
     package var regions = 1
     /// Event loops of each node. Nil: the seed draws 1 to 3 for each.
@@ -31,15 +32,19 @@ package struct SimulationRun {
     package var readsChanges = false
     /// One in so many messages between nodes is delivered twice; 0 for none.
     package var repeatsOneIn: UInt64 = 0
+    /// Whether the nodes' code is disturbed from inside. Nil: the seed decides.
+    package var perturbs: Bool?
+    /// Changes the cluster before its nodes start.
+    package var arrange: (@Sendable (SimulatedCluster) -> Void)?
     /// What nodes log, to standard error; nothing at `critical`.
     package var logLevel = Logger.Level.critical
 
-    package init(workload: WorkloadKind) { self.workload = workload }
+    package init(workload: WorkloadKind?) { self.workload = workload }
   }
 
   package struct Report: Codable, Sendable {
     package var seed: UInt64
-    package var workload: WorkloadKind
+    package var workload: WorkloadKind?
     package var operations = 0
     package var unknown = 0
     package var faults: [FaultPlan.Family: Int] = [:]
@@ -49,6 +54,8 @@ package struct SimulationRun {
     package var eventHash: UInt64 = 0
     /// How often the run came to each place that the code names.
     package var probes: [String: UInt64] = [:]
+    /// How often the operations of a user's scripts have ended in each way.
+    package var outcomes: [String: Int] = [:]
   }
 
   /// Between two looks of the nemesis and the watch.
@@ -57,12 +64,15 @@ package struct SimulationRun {
   private static let clientsMax: UInt64 = 1_800_000_000_000
 
   /// - Throws: `SimulationFailure` for anything that must not be.
-  package static func run(seed: UInt64, settings: Settings) throws -> Report {
+  package static func run(seed: UInt64, settings: Settings, workload given: (any Workload)? = nil) throws -> Report {
+    guard let workload = given ?? settings.workload?.make(scale: settings.scale, seed: seed) else {
+      preconditionFailure("a run has no workload")
+    }
     var random = SeededRandom(seed: seed ^ 0x7275_6e)
     var drawn = FaultPlan.draw(from: &random)
     // The cases that remain (see the page of `Keys`): a process that was stopped while all clocks were set forth and back,
     // and nodes that have no replica and start with clocks that were set back.
-    if settings.workload.judgesRealTime, drawn.families.contains(.pause) || settings.nodes > 3 {
+    if settings.workload?.judgesRealTime == true, drawn.families.contains(.pause) || settings.nodes > 3 {
       drawn.families.removeAll { $0 == .clockStep }
     }
     if let families = settings.families { drawn.families = families }
@@ -84,7 +94,8 @@ package struct SimulationRun {
     if settings.families == nil, chance.oneIn(6) { drawn.families.append(.overload) }
     if settings.families == nil, settings.workload == .regions { drawn.families += [.clockRate, .clockJump] }
     var world = SimulatedWorld.Settings()
-    world.perturbs = random.oneIn(2)
+    let perturbs = random.oneIn(2)
+    world.perturbs = settings.perturbs ?? perturbs
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
     cluster.runsJobs = settings.workload == .cron
     cluster.spread(overRegions: max(settings.regions, settings.workload == .regions ? 2 : 1))
@@ -110,8 +121,9 @@ package struct SimulationRun {
         tablets.splitTicks = 5
       }
     }
+    settings.arrange?(cluster)
     do {
-      return try run(on: cluster, settings: settings, faults: settings.faults ?? drawn)
+      return try run(workload, on: cluster, settings: settings, faults: settings.faults ?? drawn)
     } catch let failure as SimulationFailure {
       throw failure
     } catch {
@@ -119,9 +131,10 @@ package struct SimulationRun {
     }
   }
 
-  private static func run(on cluster: SimulatedCluster, settings: Settings, faults: FaultPlan) throws -> Report {
+  private static func run(_ workload: any Workload, on cluster: SimulatedCluster, settings: Settings, faults: FaultPlan)
+    throws -> Report
+  {
     let watch = ClusterWatch(cluster)
-    let workload = settings.workload.make(scale: settings.scale, seed: cluster.seed)
     if settings.workload == .convert {
       for node in cluster.members { cluster.versions[node] = ClusterVersion.initial...ClusterVersion.colocation }
     }
@@ -139,6 +152,7 @@ package struct SimulationRun {
     let changes = settings.readsChanges ? try ChangeWatch(cluster) : nil
     let standby = settings.hasStandby ? try StandbyWatch(cluster) : nil
     try setUp(workload.setup, in: cluster)
+    try workload.prepare(cluster)
     if settings.workload == .convert { try upgrade(cluster, watch) }
     let done = DoneCount()
     for number in 0..<workload.clientCount {

@@ -32,21 +32,6 @@ extension ClusterTests {
   }
 
   @Test(
-    "A dump fails where the name of a column that it has locked has passed to another one",
-    arguments: ["DROP v; ALTER TABLE cursed ADD v int DEFAULT 7", "RENAME v TO w; ALTER TABLE cursed RENAME k TO v"])
-  func dumpBesideReusedName(change: String) throws {
-    let cluster = try SharedCluster.running()
-    let (reader, writer) = (try PostgresConnection(cluster.targets[0]), try PostgresConnection(cluster.targets[1]))
-    try createCursedTable(reader)
-    try reader.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK cursed IN ACCESS SHARE MODE; SELECT 1")
-    try writer.execute("ALTER TABLE cursed ADD other int")
-    #expect(try reader.execute("SELECT max(v) FROM cursed").rows == [["0"]])
-    try writer.execute("ALTER TABLE cursed \(change)")
-    #expect(
-      #expect(throws: PostgresError.self) { try reader.execute("SELECT max(v) FROM cursed") }?.sqlState == "40001")
-  }
-
-  @Test(
     "A serializable transaction fails where a table that it has read has got a partition",
     arguments: ["true", "k = 15", "k > 12"])
   func newPartitionAfterRead(condition: String) throws {

@@ -60,6 +60,8 @@ struct MutantTests {
     case .probesMeetOpenWriters: .test("GlobalKeyTests/openWriter")
     case .probesNoticeMoves: .test("GlobalKeyTests/movingRow")
     case .suppliedKeysRaiseMarks: .test("RegionalTableTests/suppliedKey")
+    case .replaysAwaitSettlement: .test("TransactionReplayTests/unknownOutcome")
+    case .replaysCompareDigests: .simulation("replay")
     case .rowsFollowParents: .test("RegionalTableTests/move")
     case .followsMovedRows: .isolation("row-moves")
     case .snapshotsKeepEmptiedTables: .test("RetiredRelationTests/retired")

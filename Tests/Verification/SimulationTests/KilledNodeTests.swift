@@ -67,7 +67,7 @@ struct KilledNodeTests {
     let session = try cluster.run(on: leader % 3 + 1) { core in
       try await insertRow(at: core)
       let session = try await core.openSession(timeout: "60s")
-      _ = try await session.run("BEGIN; SELECT * FROM t FOR UPDATE")
+      _ = try await session.run("SET apus.replay = off; BEGIN; SELECT * FROM t FOR UPDATE")
       return session
     }
     cluster.crash(leader, .kill)

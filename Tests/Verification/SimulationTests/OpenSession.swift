@@ -9,7 +9,7 @@ import Values
 struct OpenSession {
   private let cluster: SimulatedCluster
   private let node: Int
-  private let session: any Session
+  let session: any Session
 
   init(
     on node: Int, of cluster: SimulatedCluster, database: String = "apus", tracer: Tracer? = nil,

@@ -90,6 +90,9 @@ class Session:
     def send(self, sql: str) -> None:
         self._send(message(b"Q", sql.encode(errors="surrogateescape") + b"\0"))
 
+    def send_rows(self, copy_data: bytes) -> None:
+        self._send((message(b"d", copy_data) if copy_data else b"") + message(b"c", b""))
+
     def has_answer(self) -> bool:
         """Whether `answer` would return or fail without waiting."""
         while self._input[-6:-1] != b"Z\0\0\0\5":
@@ -117,7 +120,8 @@ class Session:
         except OSError as error:
             raise Lost(str(error)) from error
 
-    def answer(self, copy_data: bytes = b"") -> Answer:
+    def answer(self, copy_data: bytes | None = b"") -> Answer:
+        """`copy_data` is None where the rows of COPY are sent already."""
         answer = Answer()
         try:
             while True:
@@ -129,7 +133,7 @@ class Session:
         except OSError as error:
             raise Lost(answer.message or str(error)) from error
 
-    def _take(self, kind: bytes, body: bytes, answer: Answer, copy_data: bytes) -> None:
+    def _take(self, kind: bytes, body: bytes, answer: Answer, copy_data: bytes | None) -> None:
         if kind == b"D":
             answer.rows.append(data_row(body))
         elif kind == b"d":
@@ -148,8 +152,8 @@ class Session:
             answer.state, answer.message, answer.context = error[b"C"], error[b"M"], error.get(b"W", "")
         elif kind == b"N":
             answer.notices.append(fields(body)[b"M"])
-        elif kind == b"G":
-            self._socket.sendall((message(b"d", copy_data) if copy_data else b"") + message(b"c", b""))
+        elif kind == b"G" and copy_data is not None:
+            self.send_rows(copy_data)
         elif kind == b"K":
             self._key = body
         elif kind == b"R" and body != bytes(4):

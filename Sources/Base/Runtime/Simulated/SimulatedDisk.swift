@@ -78,6 +78,8 @@ package final class SimulatedDisk: @unchecked Sendable {
   /// Counts power cuts: files opened before one are no longer open.
   private(set) var generation = 0
   private var charge: UInt64?
+  /// The files that the running piece of work has synced.
+  private var synced: [SimulatedFile] = []
   /// Files that the node's process has locked.
   private var locks: Set<String> = []
 
@@ -93,6 +95,7 @@ package final class SimulatedDisk: @unchecked Sendable {
 
   /// - Returns: how long the work took.
   func endWork() -> UInt64 {
+    synced = []
     defer { charge = nil }
     return charge ?? 0
   }
@@ -161,6 +164,7 @@ package final class SimulatedDisk: @unchecked Sendable {
     let now = world.nowNanoseconds
     if let charge { self.charge = max(charge, file.syncWait(now: now)) }
     file.sync(now: now, until: now + (charge ?? 0))
+    if charge != nil { synced.append(file) }
   }
 
   func allocate(_ path: String, byteCount: Int) throws(FileError) {
@@ -268,6 +272,8 @@ package final class SimulatedDisk: @unchecked Sendable {
   /// Makes the changes in a directory safe, and with them, as one journal holds all, every earlier change.
   private func commit(_ directory: String) {
     guard let last = journal.lastIndex(where: { touches($0, directory) }) else { return }
+    // A real process comes here only when its earlier syncs have ended.
+    for file in synced { file.finishSync() }
     for change in journal[...last] { durableNames.apply(change) }
     journal.removeFirst(last + 1)
   }

@@ -48,6 +48,8 @@ final class SimulatedFile {
     dirtyEnd = 0
   }
 
+  func finishSync() { lastSync = nil }
+
   /// How long a sync that begins now has to wait for one that is still under way.
   func syncWait(now: UInt64) -> UInt64 {
     guard let lastSync, lastSync.until > now else { return 0 }

@@ -285,7 +285,8 @@ extension SQLError {
       .serializationFailure, "could not serialize access: the transaction lost its locks",
       detail: "A tablet's leader changed, or the node that runs the transaction was silent for too long. "
         + "Nothing of the transaction was written.",
-      hint: "Run the transaction again.")
+      hint: "Run the transaction again."
+    ).with(.lostLocks)
   }
 
   package static func rowMoved(_ table: String) -> SQLError {

@@ -269,6 +269,12 @@ extension GatewayTransaction {
 
   // MARK: Waiting for others' changes
 
+  package func willLock(_ table: TableDescriptor, deadline: Deadline?) async throws(SQLError) {
+    try await gateway.awaitWritable(table.id, for: self, deadline: deadline)
+    _ = try self.table(table.id, version: table.version)
+    state.withLock { $0.relations.note(using: table.id, writes: false, by: $0.statements.last + 1) }
+  }
+
   /// A statement begins to wait before it has sent anything: with a number of its own, so that an interrupt takes back
   /// nothing of the statement before. `timeout` is its `lock_timeout`, in milliseconds.
   func beginWaiting() -> (statement: UInt32, timeout: UInt64) {
@@ -335,10 +341,11 @@ extension GatewayTransaction {
 
   /// A further read of a running statement, such as a cursor's, under the version that its table has by now, if that yields the
   /// same rows.
-  func continued(_ read: TableRead) -> TableRead {
+  /// - Parameter locks: whether it gets the newest rows, and not those of the snapshot.
+  func continued(_ read: TableRead, locks: Bool = false) -> TableRead {
     let newest = gateway.catalog
     guard let table = newest.tables[read.table], table.version != read.schemaVersion,
-      let snapshot = state.withLock({ $0.snapshot.time }),
+      let snapshot = locks ? .max : state.withLock({ $0.snapshot.time }),
       newest.letsRead(table, plannedAt: read.schemaVersion, asOf: snapshot),
       newest.pending[read.table]?.owner != id, catalog.tables[read.table]?.version == table.version
     else { return read }

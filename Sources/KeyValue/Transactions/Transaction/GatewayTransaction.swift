@@ -100,7 +100,7 @@ package final class GatewayTransaction: Transaction {
   ) async throws(SQLError) -> any RowBatches {
     try requireActive()
     if locking != nil { try await gateway.awaitWritable(read.table, for: self, deadline: deadline) }
-    var read = locking == nil ? continued(read) : read
+    var read = continued(read, locks: locking != nil)
     let table = if locking == nil, let old = formerRelation(of: read) { old } else { try table(of: read) }
     read.schemaVersion = table.version
     guard !read.needsCatalog else { throw .catalogAtTablet }

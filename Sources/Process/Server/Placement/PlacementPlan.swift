@@ -137,7 +137,7 @@ package struct PlacementPlan: Sendable {
 
 extension PlacementFile {
   /// `pg_reference` as `create_reference_table` makes it, if a table needs it and neither the file nor the cluster has it.
-  fileprivate func impliedTablespaces(beside known: [Tablespace], among places: [Place]) throws(ConfigurationError)
+  func impliedTablespaces(beside known: [Tablespace], among places: [Place]) throws(ConfigurationError)
     -> [Tablespace]
   {
     let name = TablespaceDescriptor.referenceName

@@ -50,15 +50,21 @@ package struct Topology: Equatable, Sendable {
 
   /// The setting `link_delays_ms` of a node, numbered from 1: what its messages to each other node wait.
   package func linkDelays(of node: Int) -> String {
-    places.indices.compactMap { other in
+    delays(from: node).sorted { $0.key < $1.key }.map { "\($0)=\($1)" }.joined(separator: ",")
+  }
+
+  /// The same in milliseconds, by the numbers of the nodes that are at a distance.
+  package func delays(from node: Int) -> [Int: Int] {
+    let delays = places.indices.compactMap { other -> (Int, Int)? in
       let (here, there) = (places[node - 1], places[other])
       let distance = distances.last { distance in
         let (a, b) = (distance.regions[0], distance.regions[1])
         return (here.isIn(region: a) && there.isIn(region: b)) || (here.isIn(region: b) && there.isIn(region: a))
       }
       guard other != node - 1, let distance, distance.milliseconds > 0 else { return nil }
-      return "\(other + 1)=\(distance.milliseconds)"
-    }.joined(separator: ",")
+      return (other + 1, distance.milliseconds)
+    }
+    return Dictionary(uniqueKeysWithValues: delays)
   }
 }
 

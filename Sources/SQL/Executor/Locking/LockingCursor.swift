@@ -1,5 +1,7 @@
+import Operations
 import Plan
 import Runtime
+import Schema
 import Values
 
 /// Drives the query of a cursor with `FOR UPDATE` or its kin. It locks a row when the client fetches it, as PostgreSQL does.
@@ -30,7 +32,8 @@ package final class LockingCursor: Operator, @unchecked Sendable {
   /// Opens a query, and finds its first rows without locking them.
   /// - Returns: nil where other reads lie above the locks. These need the snapshot for as long as rows come.
   package init?(_ query: PhysicalQuery, _ executor: Executor, on thread: any Loop) async throws(SQLError) {
-    guard let node = query.tree.root.topLock else { return nil }
+    guard let node = query.tree.root.topLock, case .lock(let plan) = node.operation else { return nil }
+    for lock in plan.locks { try await executor.willLock(lock.table) }
     link = Link(to: node)
     self.thread = thread
     var own = executor
@@ -77,6 +80,15 @@ package final class LockingCursor: Operator, @unchecked Sendable {
   package func keepCandidates() async throws(SQLError) {
     try await thread.compute { () throws(SQLError) in try await self.link.locker?.keepCandidates() }
     hasKeptCandidates = true
+  }
+}
+
+extension Executor {
+  /// A later fetch could not run the query again, so a change of the table has to come before the cursor or behind its transaction.
+  fileprivate func willLock(_ table: TableDescriptor) async throws(SQLError) {
+    var current = table
+    current.version = version(of: table.id, planned: table.version)
+    try await transaction?.willLock(current, deadline: deadline)
   }
 }
 

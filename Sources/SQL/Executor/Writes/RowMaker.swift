@@ -176,6 +176,10 @@ package struct RowMaker: Sendable {
 
   private func draw(_ count: Int, from sequence: TableID) async throws(SQLError) -> [Int64] {
     if count == 0 { return [] }
+    if case let repeated = executor.sequenceValues.draws.repeated(count, of: sequence), !repeated.isEmpty {
+      note(repeated, of: sequence)
+      return repeated + (try await draw(count - repeated.count, from: sequence))
+    }
     let user = SequenceUser(
       transaction: executor.transaction?.id,
       lockTimeoutMilliseconds: UInt64(executor.settings.lockTimeoutMilliseconds), deadline: executor.deadline)
@@ -185,14 +189,16 @@ package struct RowMaker: Sendable {
     return numbers
   }
 
-  /// Nil where this node has too few of them.
+  /// Nil where this node has too few of them, and in a replay.
   private func cachedNumbers(_ count: Int, from sequence: TableID) -> [Int64]? {
+    if executor.sequenceValues.draws.repeats { return nil }
     let numbers = executor.dataPlane.cachedValues(of: sequence, count: count, in: executor.transaction?.id)
     if let numbers { note(numbers, of: sequence) }
     return numbers
   }
 
   private func note(_ numbers: [Int64], of sequence: TableID) {
+    executor.sequenceValues.draws.note(numbers, of: sequence)
     if let last = numbers.last, Rule.defaultsSetLastValue.holds { executor.sequenceValues.took(last, of: sequence) }
   }
 

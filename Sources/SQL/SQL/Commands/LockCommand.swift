@@ -9,8 +9,8 @@ import Values
 
 /// `LOCK TABLE`.
 enum LockCommand {
-  /// The modes up to ROW EXCLUSIVE are those of statements that read and write rows, which need no lock of the table here.
-  /// Any stronger one keeps others from writing to it, and from changing it, until the transaction ends; nobody is kept
+  /// The modes up to ROW EXCLUSIVE keep the definitions and stronger locks waiting that PostgreSQL has them exclude.
+  /// Any stronger one keeps others from writing to the table, and from changing it, until the transaction ends. No mode keeps a query
   /// from reading.
   static func run(
     _ relations: [RelationSyntax], mode: Int, isNoWait: Bool, _ execution: Execution, in session: isolated SQLSession,
@@ -36,10 +36,20 @@ enum LockCommand {
     }
     var tables = locked.filter(\.isTable)
     guard mode > rowExclusive else {
+      // Only a table that another transaction holds can have a stronger lock, so most statements ask no other node.
+      let held = tables.map(\.id).filter {
+        session.dataPlane.catalog.holder(of: $0, besides: session.transaction?.data?.id) != nil
+      }
+      try await TableLocks.awaitLocks(on: held, isNoWait: isNoWait, in: session)
+      // The holder may have dropped a table, or given its name to another one.
+      if tables.contains(where: { held.contains($0.id) && session.catalog.tables[$0.id]?.name != $0.name }) {
+        return try await run(relations, mode: mode, isNoWait: isNoWait, execution, in: session, sink: sink)
+      }
+      tables = tables.compactMap { session.catalog.tables[$0.id] }
       if session.settings.currentCharacteristics.level.isolation > .readCommitted {
         session.transaction?.lockedNames.note(tables)
       }
-      for relation in locked { session.activity.holds(relation.id) }
+      for relation in locked { session.shownLocks().add(relation.id) }
       return
     }
     // The writers of a partition name its table.
@@ -61,11 +71,10 @@ enum LockCommand {
           session.routines.lockedVersions.note(table.id, from: before, to: after, in: owner)
         }
       } catch  where isNoWait && error.state == .lockNotAvailable {
-        throw SQLError(
-          .lockNotAvailable, "could not obtain lock on relation \"\(table.name)\"", detail: error.detail)
+        throw .lockNotObtained(on: table.name, after: error)
       }
     }
-    for relation in locked { session.activity.holds(relation.id) }
+    for relation in locked { session.shownLocks().add(relation.id) }
   }
 }
 
@@ -104,7 +113,7 @@ extension StatementSyntax {
   var lockMode: TableLock.Mode {
     switch self {
     case .lockTables(_, let mode, _): TableLock.Mode(rawValue: mode) ?? .accessExclusive
-    case .comment: .shareUpdateExclusive
+    case .comment, .access, .maintain: .shareUpdateExclusive
     case .createIndex, .reindex: .share
     case .trigger(_, _, .create): .shareRowExclusive
     case .refreshView(_, isConcurrent: true, _): .exclusive

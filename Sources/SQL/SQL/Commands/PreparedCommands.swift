@@ -81,6 +81,7 @@ struct PreparedCommands {
     async throws(SQLError) -> (statement: CachedStatement, values: [Datum], types: [SQLType])
   {
     guard let statement = session.prepared[name] else { throw SQLSession.noStatement(name) }
+    session.recording.namesPreparedStatement = true
     let plan = try await session.plan(ofAnyLength: statement)
     let context = session.bindingContext()
     guard arguments.count == plan.userParameterCount else {

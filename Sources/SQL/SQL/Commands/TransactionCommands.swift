@@ -88,6 +88,7 @@ enum TransactionCommands {
   }
 
   private static func beginChained(_ characteristics: TransactionCharacteristics, _ session: isolated SQLSession) {
+    session.recording.begin(in: session)
     session.beginImplicitTransaction()
     session.transaction?.openBlock(chaining: characteristics)
     session.settings.setCharacteristics(characteristics)

@@ -47,6 +47,7 @@ extension SQLSession {
       try Self.outputPlan(copy, in: context)
     }
     try requireLockedNames()
+    lock(reading: plan.tables.map(\.id))
     try plan.columns.requireSendable()
     // COPY names no types, so the client would read the text as the six bytes of a `tid`.
     if options.format == .binary, plan.columns.contains(where: { $0.surrogate == .address }) { throw .addressAsTID }

@@ -23,7 +23,8 @@ struct HomeCall {
 
   /// Nil where the statement has no home.
   init?(_ execution: Execution, in session: isolated SQLSession) {
-    guard session.routines.frames.isEmpty, session.standIn == nil, let planned = execution.planned,
+    guard session.routines.frames.isEmpty, session.standIn == nil, !session.recording.isReplaying,
+      let planned = execution.planned,
       let key = planned.homeKey, let tablet = key.tablet(in: session.catalog, execution.evaluation)
     else { return nil }
     self.execution = execution
@@ -112,6 +113,7 @@ struct HomeCall {
     async throws(SQLError)
   {
     for taken in report.sequenceValues { session.sequenceValues.took(taken.value, of: taken.sequence) }
+    session.recording.draws.add(report.draws)
     for (scan, count) in report.scans {
       session.registry.scans.count(scan, times: count, by: session.facts.processID, in: session.catalog)
     }

@@ -35,6 +35,7 @@ final class StandIn {
   ) async -> HomeReply? {
     defer {
       session.transaction = nil
+      session.recording.draws.end()
       // An open cursor would keep the session alive.
       session.portals.closeAll()
       session.giveBackMemory()
@@ -46,6 +47,7 @@ final class StandIn {
     let boundPlan = execution.bound
     let sink = RowSink(noticeBytesMax: Self.reportBytesMax)
     isAlone = borrowed.isAlone
+    if !isAlone { session.recording.draws.begin() }
     let settingBytes = session.settings.bytes
     var report = StatementReport()
     do throws(SQLError) {
@@ -68,6 +70,7 @@ final class StandIn {
     report.sequenceValues = session.sequenceValues.removeAll()
     for (table, changes) in transaction.rowsChanged { report.rowsChanged[table] = changes }
     report.scans = session.registry.scans.removeAll(by: session.facts.processID)
+    if !isAlone { report.draws = session.recording.draws.all }
     report.hasID = transaction.hasID
     let bytes = report.encoded(clusterVersion: data.catalog.clusterVersion)
     let commits =

@@ -20,6 +20,8 @@ package struct StatementReport: Sendable {
   var scans: [(scan: Scan, count: Int)] = []
   /// As `SessionTransaction.hasID`.
   var hasID = false
+  /// For a replay of its transaction.
+  var draws: [Draw] = []
 
   package func encoded(clusterVersion: UInt32) -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 64, clusterVersion: clusterVersion)
@@ -47,6 +49,7 @@ package struct StatementReport: Sendable {
       writer.writeCount(counted.count)
     }
     writer.write(hasID)
+    if clusterVersion >= ClusterVersion.reportedDraws, !draws.isEmpty { writer.writeArray(draws) { $1.write(to: &$0) } }
     return writer.bytes
   }
 }
@@ -78,5 +81,6 @@ extension StatementReport {
       (Scan(try reader.readTableID(), isSequential: try reader.readBool()), try reader.readNarrow())
     }
     hasID = try reader.readBool()
+    if !reader.isAtEnd { draws = try reader.readArray { reader throws(CodingError) in try Draw(from: &reader) } }
   }
 }

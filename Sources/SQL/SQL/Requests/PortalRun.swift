@@ -9,6 +9,8 @@ final class PortalRun {
   /// Set for a client's own statement.
   let meter: MeteredCall?
   private(set) var outcome = ExecuteOutcome.suspended
+  /// Whether a replay runs it, under a catalog and settings that may be newer than its portal.
+  var isRepeated = false
   private let sink: any ResultSink
   private let rowsMax: Int
   /// A statement of a simple query also sends its columns and its tag, and the last one commits.
@@ -17,6 +19,8 @@ final class PortalRun {
   private var unsent: ArraySlice<Row> = []
   private var takenCount = 0
 
+  private static let unlockedRowsMax = 100
+
   /// - Parameter rowsMax: of an Execute; nil for a statement of a simple query.
   init(_ portal: Portal, rowsMax: Int?, sink: any ResultSink, meter: consuming MeteredCall?) {
     self.portal = portal
@@ -24,6 +28,13 @@ final class PortalRun {
     self.sink = sink
     self.meter = meter
     isOfQuery = rowsMax == nil
+  }
+
+  /// The same call, after a replay of its transaction.
+  func repeated(with portal: Portal) -> PortalRun {
+    let run = PortalRun(portal, rowsMax: isOfQuery ? nil : rowsMax, sink: sink, meter: meter)
+    run.isRepeated = true
+    return run
   }
 
   /// The rows that the statement has returned or changed.
@@ -43,7 +54,9 @@ final class PortalRun {
 
   private func start(as long: BoundStatement?, _ session: isolated SQLSession) throws(SQLError) -> Wait? {
     let execution = try session.begin(portal.statement, as: long, parameters: portal.parameters)
-    guard !isOfQuery, portal.sentText != nil, !session.mayUseLiftedPlans || !session.isCurrent(portal.statement) else {
+    guard !isOfQuery || isRepeated, portal.sentText != nil,
+      !session.mayUseLiftedPlans || !session.isCurrent(portal.statement)
+    else {
       return try run(execution, session)
     }
     return Wait { () throws(SQLError) in
@@ -109,6 +122,8 @@ final class PortalRun {
       if takenCount == rowsMax { return nil }
       if portal.isAtEnd, !owesColumns { return complete(rows, session) }
       guard let batch = portal.takeListed(rowsMax - takenCount) else {
+        // A query that has sent rows cannot run again, so it needs its tables also outside of a block.
+        if takenCount >= Self.unlockedRowsMax { session.lockTables(readBy: portal.statement) }
         return Wait { () throws(SQLError) in
           let hasMore = self.accept(try await self.portal.take(self.rowsMax - self.takenCount) ?? [])
           return hasMore ? try self.send(rows, session) : self.complete(rows, session)

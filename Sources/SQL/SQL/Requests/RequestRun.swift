@@ -120,16 +120,18 @@ final class RequestRun: @unchecked Sendable {
     session.messageCame(portal.clientText)
     if portal.isDone { throw SQLError(.objectNotInPrerequisiteState, "portal \"\(name)\" cannot be run") }
     session.place = StatementPlace(isAlone: session.transaction == nil, isLast: syncFollows)
-    return try beginCall(of: portal, rowsMax: maxRows > 0 ? maxRows : .max, requester, session)
+    return try beginCall(of: portal, execute: (name, maxRows > 0 ? maxRows : .max), requester, session)
   }
 
   // MARK: Statements
 
-  private func beginCall(of portal: Portal, rowsMax: Int?, _ requester: Requester, _ session: isolated SQLSession)
-    throws(SQLError) -> Wait?
-  {
+  /// - Parameter execute: nil for a statement of a simple query.
+  private func beginCall(
+    of portal: Portal, execute: (name: String, rowsMax: Int)?, _ requester: Requester, _ session: isolated SQLSession
+  ) throws(SQLError) -> Wait? {
     let meter = MeteredCall(of: portal, isLast: session.place.isLast, for: requester, in: session)
-    let run = PortalRun(portal, rowsMax: rowsMax, sink: requester.sink, meter: meter)
+    let sink = session.recording.willCall(portal, execute: execute, for: requester.sink, in: session)
+    let run = PortalRun(portal, rowsMax: execute?.rowsMax, sink: sink, meter: meter)
     call = run
     do throws(SQLError) {
       return try meter.measuring { () throws(SQLError) in try run.begin(session) }
@@ -146,6 +148,7 @@ final class RequestRun: @unchecked Sendable {
     while wait == nil {
       if let run = call.take() {
         run.meter?.end(of: run.portal, in: session, rows: run.rowCount)
+        session.recording.note(.succeeded(run.outcome), in: session)
         if case .execute = reply { return .execute(run.outcome) }
       }
       guard case .query = reply else { return exchange(&reply, with: .sync) }
@@ -155,7 +158,7 @@ final class RequestRun: @unchecked Sendable {
       }
       let portal = laterStatements.removeFirst()
       session.place = StatementPlace(isAlone: statementCount == 1, isLast: laterStatements.isEmpty)
-      wait = try beginCall(of: portal, rowsMax: nil, requester, session)
+      wait = try beginCall(of: portal, execute: nil, requester, session)
     }
     if let wait { startTask(for: wait, request, requester, session) }
     return nil
@@ -211,12 +214,27 @@ final class RequestRun: @unchecked Sendable {
 
   // MARK: Errors
 
+  /// Runs in the task of the statement that has failed, so its timeout and a cancel request also stop a replay.
+  /// - Throws: what the client is to get.
+  func recover(from error: SQLError, _ session: isolated SQLSession) async throws(SQLError) {
+    guard call != nil || pending?.request == .sync else { throw error }
+    let failed = call
+    defer { call = call ?? failed }
+    try await Replay.hide(error, in: session, activate: { call = $0 }) { portal throws(SQLError) in
+      guard let failed, let portal else { return try await session.commitImplicitTransaction()?.finish() ?? () }
+      let again = failed.repeated(with: portal)
+      call = again
+      try await again.begin(session)?.finish()
+    }
+  }
+
   /// The rollback gets a task of its own, as the statement's task may be cancelled.
   private func fail(
     _ request: SessionRequest, _ requester: Requester, with error: SQLError, _ session: isolated SQLSession
   ) {
     let located = comment(of: request, session)?.located(error) ?? error
     if let run = call.take() { run.meter?.end(of: run.portal, in: session, rows: 0, failure: error.state) }
+    session.recording.note(.failed(error), in: session)
     if case .query = request { endQuery(session) }
     // A Bind that follows must not run the statement before.
     if case .parse("", _, _) = request { session.forget(statement: "") }

@@ -55,7 +55,7 @@ package enum SessionReply: Sendable {
   case sync
 }
 
-package enum ExecuteOutcome: Sendable {
+package enum ExecuteOutcome: Equatable, Sendable {
   /// The command tag, as `INSERT 0 1`.
   case complete(tag: String)
   case suspended

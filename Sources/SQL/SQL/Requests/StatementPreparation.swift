@@ -105,6 +105,7 @@ extension SQLSession {
   }
 
   func forget(statement name: String) {
+    if !name.isEmpty { recording.noteRemoval() }
     prepared[name] = nil
     giveBackMemory()
   }

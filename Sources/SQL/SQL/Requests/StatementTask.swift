@@ -52,11 +52,17 @@ extension SQLSession {
       Task.reserveFrames()
       // Within a task, binding a value allocates nothing.
       let failure = await AdmissionPass.$current.withValue(pass) { () -> SQLError? in
-        do throws(SQLError) { try await wait.finish() } catch { return self.shown(error) }
+        do throws(SQLError) { try await wait.finish() } catch { return await self.failure(after: error) }
         return nil
       }
       self.afterTask { ending($0, failure) }
     }
+  }
+
+  /// - Returns: nil where a replay has hidden the error.
+  private func failure(after error: SQLError) async -> SQLError? {
+    do throws(SQLError) { try await requests.recover(from: error, self) } catch { return shown(error) }
+    return nil
   }
 
   /// Starts a task that no cancel request and no timeout stops.

@@ -59,6 +59,7 @@ final class CachedStatement {
   private var firstTimeZone: TimeZoneRule?
   private var viewOf: TransactionID?
   private(set) var settingsGeneration = 0
+  private var knownReadTables: [TableID]?
   /// Its `StatementForm`, once it was sent to a home with this plan.
   var form: [UInt8]?
 
@@ -73,6 +74,13 @@ final class CachedStatement {
     self.init(lifted.statement, text: lifted.statement.text)
     self.lifted = lifted
     keep(BoundPlan(plan: lifted.plan, basis: basis), catalogVersion, nil, settingsGeneration, nanoseconds: 0)
+  }
+
+  /// The tables that its plan reads without locking or changing their rows.
+  var readTables: [TableID] {
+    let tables = knownReadTables ?? plan?.readTables ?? []
+    knownReadTables = tables
+    return tables
   }
 
   var isLong: Bool { statement.isLong }
@@ -187,6 +195,7 @@ final class CachedStatement {
   ) {
     plan = made.plan
     form = nil
+    knownReadTables = nil
     basis = viewOf == nil ? made.basis : nil
     bindingNanoseconds = nanoseconds
     plans = PlanCache()

@@ -17,7 +17,10 @@ extension SQLSession {
   package func run(_ sql: String, within other: any Transaction, sink: any ResultSink) async throws(SQLError) {
     beginImplicitTransaction()
     transaction?.join(dataPlane.adopting(other))
-    defer { transaction = nil }
+    defer {
+      transaction = nil
+      activity.tableLocks.release()
+    }
     try await simpleQuery(sql, sink: sink)
   }
 }

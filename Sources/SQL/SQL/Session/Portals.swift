@@ -9,12 +9,21 @@ final class Portals {
   private var unnamed: Portal?
   private var named: TextMap<Portal> = [:]
   /// Portals are numbered in the order in which they are made.
-  private(set) var nextNumber: UInt64 = 1
+  var nextNumber: UInt64 = 1
+  /// Set when a statement names a cursor of an earlier transaction, which no rollback moves back.
+  var hasUsedHeld = false
+  /// The numbers of those that were closed with rows left.
+  private var abandoned: [UInt64] = []
   private let countMax: Int
 
   init(countMax: Int) { self.countMax = countMax }
 
-  subscript(name: String) -> Portal? { name.isEmpty ? unnamed : named[name] }
+  subscript(name: String) -> Portal? { name.isEmpty ? unnamed : used(named[name]) }
+
+  private func used(_ portal: Portal?) -> Portal? {
+    if portal?.hold == .held { hasUsedHeld = true }
+    return portal
+  }
 
   var isEmpty: Bool { unnamed == nil && named.isEmpty }
 
@@ -43,11 +52,23 @@ final class Portals {
     portal.number = nextNumber
     portal.began = time
     nextNumber += 1
+    if name.isEmpty { close(name) }
+    restore(portal, as: name)
+  }
+
+  /// Adds one that has its number.
+  func restore(_ portal: Portal, as name: String) {
     if name.isEmpty { unnamed = portal } else { named[name] = portal }
   }
 
   @discardableResult
-  func close(_ name: String) -> Portal? { name.isEmpty ? unnamed.take() : named.removeValue(forKey: name) }
+  func close(_ name: String) -> Portal? {
+    guard let portal = name.isEmpty ? unnamed.take() : used(named.removeValue(forKey: name)) else { return nil }
+    if portal.rows != nil, !portal.isAtEnd, !portal.isDone { abandoned.append(portal.number) }
+    return portal
+  }
+
+  func takeAbandoned() -> [UInt64] { abandoned.isEmpty ? [] : exchange(&abandoned, with: []) }
 
   func closeAll(keeping isKept: (Portal) -> Bool = { _ in false }) {
     if let portal = unnamed, !isKept(portal) { unnamed = nil }

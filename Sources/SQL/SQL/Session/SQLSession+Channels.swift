@@ -54,6 +54,7 @@ extension SQLSession {
       ending?.notificationTurn = nil
       throw error
     }
+    recording.end()
     if commitGuard != nil, !data.options.isReadOnly { commitGuard = nil }
   }
 

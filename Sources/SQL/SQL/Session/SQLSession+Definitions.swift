@@ -11,6 +11,7 @@ import Values
 
 extension SQLSession {
   func backups() throws(SQLError) -> any BackupPlane {
+    recording.stop(.sideEffect)
     guard let backups = limits.backups else { throw .unsupported("a backup or a branch without a cluster") }
     return backups
   }
@@ -158,6 +159,7 @@ private struct SessionOfDefinition: DefiningSession {
   }
 
   func publishers() throws(SQLError) -> any PublisherPlane {
+    session.assumeIsolated { $0.recording.stop(.sideEffect) }
     guard let publishers = session.limits.publishers else { throw .unsupported("a subscription without a cluster") }
     return publishers
   }

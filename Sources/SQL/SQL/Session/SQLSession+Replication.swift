@@ -30,6 +30,7 @@ extension SQLSession {
     of function: ReplicationFunction, _ routine: RoutineCall, _ arguments: Row, _ make: @escaping (Datum) -> Row
   ) async throws(SQLError) -> KeptRows {
     if let standIn { throw standIn.decline() }
+    recording.stop(.sideEffect)
     let caller = replicationCaller()
     let results = Results(of: routine, caller.limits, make)
     if routine.function.isStrict, arguments.contains(where: \.isNull) {

@@ -99,7 +99,10 @@ extension SQLSession {
     if !catalog.tablespaces.isEmpty { SessionStatistics.complete(in: self) }
     let plan = if let long { long } else { try plan(of: statement, at: catalog.version) }
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
-    if plan.rowAccess != .none { try requireLockedNames() }
+    if plan.rowAccess != .none {
+      try requireLockedNames()
+      if transaction?.phase == .block { lockTables(readBy: statement) }
+    }
     let parameters = plan.explainsGenericPlan ? [] : parameters
     guard parameters.count >= plan.userParameterCount || plan.explainsGenericPlan else {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")

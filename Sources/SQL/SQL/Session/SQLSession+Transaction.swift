@@ -45,7 +45,7 @@ extension SQLSession {
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
       if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }
     } catch {
-      await rollBackTransaction()
+      await failCommit(with: error)
       throw error
     }
     guard let data = ending.data else { return nil }
@@ -55,16 +55,26 @@ extension SQLSession {
     } catch {
       // Where it may have committed, there is nothing left to roll back.
       if error.state == .statementCompletionUnknown { transaction?.takeData() }
-      await rollBackTransaction()
+      await failCommit(with: error)
       throw error
     }
     return began
   }
 
+  /// Where a replay may follow, the session keeps the transaction with its advisory locks until the client gets the error.
+  private func failCommit(with error: SQLError) async {
+    if routines.frames.isEmpty, recording.expects(error) {
+      transaction?.failCommit()
+    } else {
+      await rollBackTransaction()
+    }
+  }
+
   private func leave(committed ending: SessionTransaction, began: UInt64?) -> Wait? {
     countCommit(of: ending, began: began)
     transaction = nil
-    activity.releaseTables()
+    recording.end()
+    activity.tableLocks.release()
     portals.drop()
     settings.endTransaction()
     giveBackMemory()
@@ -83,7 +93,8 @@ extension SQLSession {
   func rollBackTransaction() async {
     guard let ending = transaction else { return }
     transaction = nil
-    activity.releaseTables()
+    recording.end()
+    activity.tableLocks.release()
     counts.rollbacks += 1
     portals.drop()
     settings.restore(ending.settingsBefore)
@@ -133,7 +144,8 @@ extension SQLSession {
       if let before = transaction?.settingsBefore { settings.restore(before) }
       if let chained = transaction?.chained { settings.setCharacteristics(chained) }
       let data = transaction?.takeData()
-      activity.releaseTables()
+      recording.end()
+      activity.tableLocks.release()
       await data?.rollback()
       await advisoryLocks.transactionEnded()
     }
@@ -217,7 +229,8 @@ extension SQLSession {
     try await runDeferred(.all)
     let data = transaction?.takeData()
     transaction?.deferred = nil
-    activity.releaseTables()
+    recording.stop(.sideEffect)
+    activity.tableLocks.release()
     do throws(SQLError) {
       try await data?.commit(deadline: statementDeadline())
     } catch {
@@ -262,7 +275,7 @@ extension SQLSession {
     // The data plane's transaction begins with a query: until then its level can still be chosen.
     if !Rule.levelIsChosenLate.holds { _ = try beginData() }
     let mark = SessionTransaction.SessionMark(
-      locksTaken: advisoryLocks.takenCount, tableLockCount: activity.tableLockCount, settings: settings,
+      locksTaken: advisoryLocks.takenCount, tableLockCount: activity.tableLocks.count, settings: settings,
       portalNumber: portals.nextNumber)
     return transaction?.addSavepoint(name, at: mark) ?? 0
   }
@@ -277,6 +290,7 @@ extension SQLSession {
 
   func rollBack(toSavepoint index: Int) async throws(SQLError) {
     guard let transaction else { return }
+    if let loss = transaction.loss { throw loss }
     let savepoint = transaction.savepoints[index]
     try await rollBackData(to: savepoint)
     await releaseLocks(after: savepoint.session)
@@ -287,7 +301,7 @@ extension SQLSession {
   }
 
   private func releaseLocks(after mark: SessionTransaction.SessionMark) async {
-    activity.releaseTables(keeping: mark.tableLockCount)
+    activity.tableLocks.release(keeping: mark.tableLockCount)
     await advisoryLocks.transactionEnded(after: mark.locksTaken)
   }
 
@@ -312,6 +326,7 @@ extension SQLSession {
     guard transaction?.phase != .implicit || !place.isAlone else {
       // Such a command has no commit that could be guarded.
       commitGuard = nil
+      recording.end()
       return
     }
     throw SQLError(.activeTransaction, "\(command) cannot run inside a transaction block")

@@ -14,9 +14,11 @@ extension SQLSession {
     _ syntax: StatementSyntax, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
     if routines.isRestricted { try RestrictedOperation.admit(syntax) }
-    let outerMode = activity.lockMode
-    activity.lockMode = syntax.lockMode
-    defer { activity.lockMode = outerMode }
+    let outerMode = activity.tableLocks.mode
+    activity.tableLocks.mode = syntax.lockMode
+    defer { activity.tableLocks.mode = outerMode }
+    if syntax.outlastsRollback(inBlock: transaction?.phase == .block) { recording.stop(.sideEffect) }
+    try await TableLocks.awaitReaders(before: syntax, in: self)
     switch syntax {
     case .createTableAs(let create) where create.prepared != nil:
       return try await PreparedCommands(execution, sink: sink).createTable(create, in: self)
@@ -45,6 +47,8 @@ extension SQLSession {
       return .rows(
         ListedRows(try show(name)), columns: Settings.columns(ofShow: name), .show, count: nil)
     case .prepare(let name, let types, let inner):
+      // No rollback undoes these two commands, so a replay skips them.
+      if recording.isReplaying { return .command(tag: "PREPARE") }
       try await PreparedCommands(execution, sink: sink).prepare(name, types: types, inner, in: self)
       return .command(tag: "PREPARE")
     case .execute(let name, let arguments):
@@ -52,6 +56,8 @@ extension SQLSession {
     case .explain(.execute(let name, let arguments), let options):
       return try await PreparedCommands(execution, sink: sink).execute(name, arguments, explaining: options, in: self)
     case .deallocate(let name):
+      if recording.isReplaying { return .command(tag: name == nil ? "DEALLOCATE ALL" : "DEALLOCATE") }
+      recording.noteRemoval()
       defer { giveBackMemory() }
       guard let name else {
         prepared.removeAll()
@@ -239,6 +245,16 @@ extension StatementSyntax {
       .comment:
       true
     default: false
+    }
+  }
+
+  /// Whether a second run of its transaction would not do the same as the first.
+  fileprivate func outlastsRollback(inBlock: Bool) -> Bool {
+    switch self {
+    case .copy(let copy): copy.isFrom
+    case .discard: true
+    // Outside of a block a definition may commit in steps.
+    default: changesSchema && !inBlock
     }
   }
 

@@ -72,7 +72,10 @@ package actor SQLSession: Session, LoopActor {
   let spills = SpillMeter()
   let sizes = RelationSizes()
   /// What currval and lastval answer.
-  let sequenceValues = SequenceValues()
+  let sequenceValues: SequenceValues
+  let recording: Recording
+  /// Whether the data plane knows the table locks of `activity`.
+  var hasShownLocks = false
   /// Set by `setseed`.
   var seededRandom: SeededRandom? {
     didSet { routines.doubtEnvironment() }
@@ -104,10 +107,11 @@ package actor SQLSession: Session, LoopActor {
     databasePlane = dataPlane as? DatabasePlane
     self.clock = clock
     self.random = random
-    sources = EvaluationContext.Sources(
-      random: { random.next() }, clock: { Int64(clamping: clock.wallMicroseconds()) &- SystemTime.epochMicroseconds },
-      isCanceled: { Task.isCancelled })
     self.limits = limits.forOneSession(countingIn: spills)
+    let recording = Recording(memory: self.limits.execution.memory)
+    self.recording = recording
+    sequenceValues = SequenceValues(draws: recording.draws)
+    sources = EvaluationContext.Sources(drawing: recording.draws, random: random, clock: clock)
     keptMemory = MemoryShare(of: self.limits.execution.memory)
     var settings = settings
     settings.isOnStandby = dataPlane.catalog.isStandby
@@ -148,6 +152,7 @@ package actor SQLSession: Session, LoopActor {
     texts.removeAll()
     if usesSlots { await limits.replication?.end(activity.status) }
     await rollBackTransaction()
+    recording.sink.client = nil
     trace?.follow(nil)
     giveBackMemory()
     await advisoryLocks.releaseAll()
@@ -177,6 +182,11 @@ package actor SQLSession: Session, LoopActor {
   func messageCame(_ sql: String) {
     beginStatementTime()
     admission?.queryLoop.beginStatement()
+    show(sql)
+  }
+
+  /// Makes a text the session's current one in `pg_stat_activity`.
+  func show(_ sql: String) {
     let start = transaction?.startTime ?? statementTime
     activity.began(
       sql, at: UInt64(clamping: statementTime &+ SystemTime.epochMicroseconds),

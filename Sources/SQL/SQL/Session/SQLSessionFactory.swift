@@ -31,6 +31,7 @@ package struct SessionLimits: Sendable {
   /// The node's `log_min_duration_statement`, with which sessions begin.
   package var logMinDurationMilliseconds = -1
   package var logSlowStatement: (@Sendable (SlowStatement) -> Void)?
+  package var logReplay: (@Sendable (ReplayReport) -> Void)?
   /// Nil on a node that records no spans.
   package var tracer: Tracer?
   /// Nil without a cluster.

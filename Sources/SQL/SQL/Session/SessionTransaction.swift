@@ -32,7 +32,7 @@ final class SessionTransaction {
 
   struct Savepoint {
     let name: String
-    let session: SessionMark
+    fileprivate(set) var session: SessionMark
     /// Nil while the transaction has asked nothing of the data plane; then it is the beginning of `data`.
     fileprivate(set) var mark: SavepointMark?
     fileprivate let channels: ChannelChanges
@@ -89,6 +89,9 @@ final class SessionTransaction {
   /// Whether it has begun a definition, which may have found nothing to do.
   private var hasDefined = false
 
+  /// Set where a replay has failed. No savepoint is left to go back to.
+  private(set) var loss: SQLError?
+
   // What its statements leave for its commit.
 
   /// Temporary tables that it made `ON COMMIT DROP`.
@@ -109,6 +112,13 @@ final class SessionTransaction {
     self.settingsBefore = settingsBefore
   }
 
+  /// The start of another one, for its replay.
+  convenience init(again first: SessionTransaction) {
+    self.init(
+      startTime: first.startTime, startNanoseconds: first.startNanoseconds, settingsBefore: first.settingsBefore)
+    if let chained = first.chained { openBlock(chaining: chained) }
+  }
+
   // MARK: Phases
 
   /// `BEGIN`, also within a block.
@@ -122,6 +132,14 @@ final class SessionTransaction {
   func fail() {
     precondition(phase == .block, "a transaction that is \(phase) waits for its ROLLBACK")
     phase = .failed
+  }
+
+  /// A commit has failed. That ends a block, so the error rolls all of it back.
+  func failCommit() { phase = .implicit }
+
+  func lose(with error: SQLError) {
+    precondition(data == nil, "a lost transaction keeps \(String(describing: data?.id)) open")
+    loss = error
   }
 
   /// Goes on with the transaction of another session. As the later statements of a block, its own neither commit that nor begin it anew.
@@ -191,6 +209,14 @@ final class SessionTransaction {
       ))
     savepointBytes += Self.bytesPerSavepoint
     return savepoints.count - 1
+  }
+
+  /// After a replay: the session has kept the locks of the first run, so each savepoint releases the same ones as there.
+  func takeLockCounts(ofSavepointsOf first: SessionTransaction) {
+    for (index, former) in zip(savepoints.indices, first.savepoints) {
+      savepoints[index].session.locksTaken = former.session.locksTaken
+      savepoints[index].session.tableLockCount = former.session.tableLockCount
+    }
   }
 
   /// A setting has a new value of this size. A savepoint keeps the one that was there before.

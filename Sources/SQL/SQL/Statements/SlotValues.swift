@@ -90,6 +90,7 @@ struct SlotValues {
   func value(of slot: SlotSource, in session: isolated SQLSession) async throws(SQLError) -> Datum {
     if session.routines.isInRegionalAttempt, slot.isVolatile { try session.routines.endRegionalAttempt() }
     if let known = try session.standIn?.value(of: slot) { return known }
+    if slot.outlastsRollback { session.recording.stop(.sideEffect) }
     switch slot {
     case .within(let function, let call):
       var inner = self
@@ -128,7 +129,9 @@ struct SlotValues {
         transaction: session.transaction?.data?.id,
         lockTimeoutMilliseconds: UInt64(session.settings.lockTimeoutMilliseconds),
         deadline: session.statementDeadline())
-      let values = try await session.dataPlane.nextValues(of: sequence.id, count: 1, for: user)
+      var values = session.recording.draws.repeated(1, of: sequence.id)
+      if values.isEmpty { values = try await session.dataPlane.nextValues(of: sequence.id, count: 1, for: user) }
+      session.recording.draws.note(values, of: sequence.id)
       guard let value = values.first else { throw SQLError(.internalError, "no sequence value") }
       session.sequenceValues.took(value, of: sequence.id)
       return .int8(value)
@@ -299,5 +302,16 @@ struct SlotValues {
     }
     await session.registry.statements.resetCluster(filter)
     return .text("")
+  }
+}
+
+extension SlotSource {
+  /// Whether it has an effect that a replay of its transaction would repeat.
+  fileprivate var outlastsRollback: Bool {
+    switch self {
+    case .advisory(let call, _): !call.isOfTransaction
+    case .setValue, .cancelBackend, .terminateBackend, .node, .exportSnapshot, .distribute, .resetStatements: true
+    default: false
+    }
   }
 }

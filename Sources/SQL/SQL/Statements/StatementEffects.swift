@@ -5,11 +5,13 @@ import SessionState
 /// What a session has to restore, besides rows, before a statement runs again.
 struct StatementEffects {
   private let deferred: DeferredEvents.Mark
+  private let drawCount: Int
   private let ofRoutines: (channels: ChannelChanges, droppedAtCommit: [TableID], settings: Settings)?
 
   /// - Parameter runsRoutines: whether the statement calls functions, which may also notify and change settings.
   init(in session: isolated SQLSession, runsRoutines: Bool) {
     deferred = session.transaction?.deferred?.events.mark ?? DeferredEvents.Mark()
+    drawCount = session.recording.draws.count
     if runsRoutines, let transaction = session.transaction {
       ofRoutines = (transaction.channels, transaction.droppedAtCommit, session.settings)
     } else {
@@ -18,6 +20,7 @@ struct StatementEffects {
   }
 
   func undo(in session: isolated SQLSession) {
+    session.recording.draws.rollBack(to: drawCount)
     guard let transaction = session.transaction else { return }
     if let ofRoutines {
       transaction.channels = ofRoutines.channels

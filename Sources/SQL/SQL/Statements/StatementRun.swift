@@ -10,7 +10,7 @@ import Values
 /// Runs one statement up to its first rows: it takes the snapshot, follows the route, restarts the statement, and commits it if it is alone.
 ///
 /// A statement that fails with 40001 is undone and runs again, as long as the client cannot tell: none of its rows were sent, and no
-/// statement before it relied on the same snapshot (but see `isFinal`). So does one that was part of a deadlock where no statement before
+/// statement before it relied on the same snapshot (but see `isFinal`), or it has only met a newer version of its table. So does one that was part of a deadlock where no statement before
 /// it can hold locks: its own are free then.
 ///
 /// Each step calls the next one, or returns the `Wait` that does so. A statement whose rows this loop leads often needs no wait.
@@ -427,14 +427,24 @@ final class StatementRun {
   // MARK: Restarts
 
   /// - Returns: the next attempt.
-  private func restart(after error: SQLError, _ session: isolated SQLSession) async throws(SQLError) -> Wait {
-    guard let failed = attempt.take(),
-      await mayRestart(after: error, in: failed.data, plannedAt: failed.catalogVersion, session),
-      await undo(failed.data, to: failed.mark, session)
+  private func restart(after given: SQLError, _ session: isolated SQLSession) async throws(SQLError) -> Wait {
+    guard let failed = attempt.take() else { throw given }
+    let error = await cause(of: given, session)
+    guard await mayRestart(after: error, in: failed.data, plannedAt: failed.catalogVersion, session),
+      await undo(failed.data, to: failed.mark, after: error, session)
     else { throw error }
     failed.effects.undo(in: session)
     try await prepareRestart(session)
     return Wait { () throws(SQLError) in try self.takeSnapshot(session) }
+  }
+
+  /// A transaction that has lost its locks in one tablet may meet, in another, the keys of a writer that these locks had kept out.
+  private func cause(of error: SQLError, _ session: isolated SQLSession) async -> SQLError {
+    guard [.uniqueViolation, .foreignKeyViolation].contains(error.state), !error.isRaised,
+      let data = session.transaction?.data, session.routines.frames.isEmpty
+    else { return error }
+    do throws(SQLError) { try await data.confirmLocks() } catch let loss { return Task.isCancelled ? error : loss }
+    return error
   }
 
   private func mayRestart(
@@ -466,7 +476,9 @@ final class StatementRun {
   }
 
   /// - Returns: whether the transaction is as it was before the statement.
-  private func undo(_ data: (any Transaction)?, to mark: SavepointMark?, _ session: isolated SQLSession) async -> Bool {
+  private func undo(
+    _ data: (any Transaction)?, to mark: SavepointMark?, after error: SQLError, _ session: isolated SQLSession
+  ) async -> Bool {
     guard let data, let mark else {
       // A read or write of its own that fails with 40001 has done nothing. A write may have begun a transaction for its steps.
       if execution.plan.changesRows { await session.transaction?.takeData()?.rollback() }
@@ -474,12 +486,15 @@ final class StatementRun {
     }
     // Its commit has failed, and has rolled it back.
     guard let transaction = session.transaction, transaction.data != nil else { return true }
-    if data.options.isolation == .readCommitted, !transaction.isStale, (try? await data.rollback(to: mark)) != nil {
+    let isFirst = transaction.statementCount == 0 && transaction.savepoints.isEmpty
+    // Above READ COMMITTED the statement keeps its snapshot, which helps only where it needs a new plan.
+    let goesOn = data.options.isolation == .readCommitted || error.cause == .changedTable && !isFirst
+    if goesOn, !transaction.isStale, (try? await data.rollback(to: mark)) != nil {
       session.routines.lockedVersions.forgetThose(notIn: session.catalog)
       return true
     }
     // It can only be rolled back whole.
-    guard transaction.statementCount == 0, transaction.savepoints.isEmpty else { return false }
+    guard isFirst else { return false }
     transaction.beginAnew()
     await data.rollback()
     return true

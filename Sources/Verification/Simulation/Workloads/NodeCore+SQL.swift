@@ -34,6 +34,10 @@ extension NodeCore {
       ?? Int32(truncatingIfNeeded: clock.now().rawValue & 0x7fff_ffff)
     var limits = Self.sessionLimits
     limits.tracer = tracer
+    limits.logReplay = { [runtime] report in
+      if report.outcome == .replayed { runtime.faults.probe("a transaction is replayed") }
+      if report.outcome == .changedAnswer { runtime.faults.probe("a replay gets another answer") }
+    }
     return try await SQLSessionFactory(dataPlane: gateway, runtime: runtime, scheduler: scheduler, limits: limits)
       .makeSession(
         user: "client", database: database, settings: [(name: "statement_timeout", value: timeout)],

@@ -16,6 +16,8 @@ package protocol Workload: AnyObject, Sendable {
   var tables: [NewTable] { get }
   /// The scripts that make its other objects before the first fault, each in a session of its own.
   var setup: [String] { get }
+  /// Called behind `setup`, for a workload that needs one session for its objects.
+  func prepare(_ cluster: SimulatedCluster) throws
   var clientCount: Int { get }
   /// One client's life; returns when it has done its share.
   func run(_ client: SimulatedClient) async
@@ -34,6 +36,7 @@ package protocol Workload: AnyObject, Sendable {
 extension Workload {
   package func stopJobs(in cluster: SimulatedCluster) throws {}
   package var setup: [String] { [] }
+  package func prepare(_ cluster: SimulatedCluster) throws {}
   package func readAtEnd(of cluster: SimulatedCluster) throws {}
 }
 
@@ -72,6 +75,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case jobs
   case cron
   case purge
+  case replay
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -82,7 +86,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
       .alter, .keyValue, .jobs, .regions, .purge:
       true
     case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant,
-      .convert, .report, .constraints:
+      .convert, .report, .constraints, .replay:
       false
     }
   }
@@ -115,6 +119,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .vector: VectorWorkload(scale: scale)
     case .keyValue: KeyValueWorkload(scale: scale)
     case .purge: PurgeWorkload(scale: scale)
+    case .replay: ReplayWorkload(scale: scale)
     case .cron: CronWorkload(scale: scale)
     case .jobs: JobWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)

@@ -177,8 +177,25 @@ final class EventRunner {
       && Rule.rowsFollowParents.holds
   }
 
-  /// A constraint that was dropped since the events were queued asks for nothing.
+  /// A check may wait for a change of a table. It then begins again by itself, since a commit or a `COPY` cannot.
   private func run(_ group: Group) async throws(SQLError) {
+    while true {
+      let version = executor.catalog.version
+      let mark = keyValues.mark()
+      do throws(SQLError) { return try await attempt(group) } catch {
+        guard error.cause == .changedTable, executor.catalog.version != version, mayRepeat(group) else { throw error }
+        try await keyValues.rollback(to: mark)
+      }
+    }
+  }
+
+  /// Actions, and moves of rows to their parents, leave state in the statement.
+  private func mayRepeat(_ group: Group) -> Bool {
+    changedTable(of: group) == nil && statement.deferred.scattered.isEmpty
+  }
+
+  /// A constraint that was dropped since the events were queued asks for nothing.
+  private func attempt(_ group: Group) async throws(SQLError) {
     let (catalog, written) = (executor.catalog, group.reaction.table)
     guard let table = catalog.tables[written.id] else { return }
     let changes = table.changes(group.changes, of: written)

@@ -54,10 +54,8 @@ struct ForeignKeyChecks {
   private var key: ForeignKey { _read { yield subject.key } }
   private var catalog: CatalogSnapshot { keyValues.base.catalog }
 
-  private var hasProxyLocks: Bool { hasProxyLocks(catalog.tables[key.referencedTable]) }
-
-  private func hasProxyLocks(_ parent: TableDescriptor?) -> Bool {
-    guard let parent else { return false }
+  private var hasProxyLocks: Bool {
+    guard let parent = catalog.tables[key.referencedTable] else { return false }
     return parent.keyLayout.hasProxyLocks && parent.partitioning == nil && parent.id != child.id
   }
 
@@ -68,13 +66,11 @@ struct ForeignKeyChecks {
   func missing(_ rows: [Row]) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
     while true {
       let before = catalog.tables[key.referencedTable]
-      do throws(SQLError) {
-        return try await missing(rows, asksSnapshot: snapshotCounts, byProxy: hasProxyLocks(before))
-      } catch {
-        // The referenced table has moved to other tablets during the check's wait, and COPY cannot run again as a whole.
-        guard error.state == .serializationFailure, keyValues.base.options.isolation == .readCommitted, let before,
-          let after = catalog.tables[key.referencedTable], before.storage.group != after.storage.group,
-          before.keyPositions == after.keyPositions, before.columns.map(\.type) == after.columns.map(\.type)
+      do throws(SQLError) { return try await missing(rows, asksSnapshot: snapshotCounts, byProxy: hasProxyLocks) } catch
+      {
+        // The check has waited for a change of the referenced table, and COPY cannot run again as a whole.
+        guard error.cause == .changedTable, let before, let after = catalog.tables[key.referencedTable],
+          before.version != after.version, key.referencedColumns.allSatisfy({ before.keepsColumn(at: $0, in: after) })
         else { throw error }
       }
     }
@@ -282,6 +278,13 @@ struct ForeignKeyChecks {
     let positions = key.columns + child.keyPositions
     let search = ReferenceSearch(rows: rows, child: child, keyValues: keyValues)
     return try await search.lock(columns: positions, limit: limit).map { child.row(of: $0, at: positions) }
+  }
+}
+
+extension TableDescriptor {
+  fileprivate func keepsColumn(at position: Int, in later: TableDescriptor) -> Bool {
+    position < min(columns.count, later.columns.count) && columns[position].id == later.columns[position].id
+      && columns[position].type == later.columns[position].type
   }
 }
 

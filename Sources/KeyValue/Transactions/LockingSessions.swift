@@ -1,0 +1,64 @@
+import Coding
+import Keys
+import Operations
+import Schema
+import Synchronization
+
+/// The sessions of this node that may hold table locks.
+final class LockingSessions: Sendable {
+  private struct Entry: Sendable {
+    weak var locks: SessionLocks?
+  }
+
+  private let state = Mutex<(entries: [Entry], liveCount: Int)>(([], 0))
+
+  func add(_ locks: SessionLocks) {
+    state.withLock { state in
+      state.entries.append(Entry(locks: locks))
+      guard state.entries.count > 2 * state.liveCount else { return }
+      state.entries.removeAll { $0.locks == nil }
+      state.liveCount = state.entries.count
+    }
+  }
+
+  var all: [SessionLocks] { state.withLock { $0.entries }.compactMap(\.locks) }
+
+  subscript(processID: Int32?) -> SessionLocks? { all.last { $0.processID == processID } }
+}
+
+/// Asks a node which of its sessions have table locks that a statement has to wait for.
+struct LockQuestion: Sendable {
+  var tables: [TableID]
+  var mode: TableLock.Mode
+  /// That of the statement.
+  var session: Int32
+  /// Whether the locks of queries count.
+  var includesQueries = false
+  /// The tables that the statement's transaction has locked against queries. A session that has read one of them came later. It may
+  /// wait for that transaction already, so to wait for it would risk a deadlock that PostgreSQL's blocked reader cannot have.
+  var held: [TableID] = []
+
+  func concerns(_ other: SessionLocks) -> Bool {
+    guard other.processID != session else { return false }
+    let isEarlier = includesQueries && !other.all.contains { held.contains($0.table) }
+    return (isEarlier ? other.all : other.explicit).contains { tables.contains($0.table) && $0.mode.crosses(mode) }
+  }
+
+  func write(to writer: inout ByteWriter) {
+    for list in [tables, held] { writer.writeArray(list) { $0.writeVarint(UInt64($1.rawValue)) } }
+    writer.writeCount(mode.rawValue)
+    writer.writeVarint(UInt64(UInt32(bitPattern: session)))
+    writer.write(includesQueries)
+  }
+}
+
+extension LockQuestion {
+  init(from reader: inout ByteReader) throws(CodingError) {
+    tables = try reader.readArray { reader throws(CodingError) in try reader.readTableID() }
+    held = try reader.readArray { reader throws(CodingError) in try reader.readTableID() }
+    guard let mode = TableLock.Mode(rawValue: try reader.readNarrow()) else { throw .malformed(what: "lock mode") }
+    self.mode = mode
+    session = Int32(bitPattern: try reader.readNarrow())
+    includesQueries = try reader.readBool()
+  }
+}

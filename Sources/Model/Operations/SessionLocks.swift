@@ -1,0 +1,79 @@
+import Keys
+import Synchronization
+
+/// The table locks of one session's transaction. The session writes them, and its gateway reads them for the statements of all nodes
+/// that have to wait for one. Taking such a lock sends no message.
+package final class SessionLocks: Sendable {
+  private struct Entry {
+    var lock: TableLock
+    /// Whether only a query has taken it.
+    var isOfQuery: Bool
+  }
+
+  private struct State {
+    /// Oldest first.
+    var entries: [Entry] = []
+    var mode = TableLock.Mode.accessExclusive
+    var holder: (id: TransactionID, end: @Sendable () -> Void)?
+  }
+
+  package let processID: Int32
+  private let state = Mutex(State())
+
+  package init(processID: Int32) { self.processID = processID }
+
+  deinit { release() }
+
+  /// The mode in which the running statement locks the tables that it changes.
+  package var mode: TableLock.Mode {
+    get { state.withLock { $0.mode } }
+    set { state.withLock { $0.mode = newValue } }
+  }
+
+  package var all: [TableLock] { state.withLock { $0.entries.map(\.lock) } }
+
+  package var count: Int { state.withLock { $0.entries.count } }
+
+  /// Those of `LOCK` and of definitions.
+  package var explicit: [TableLock] { state.withLock { $0.entries.filter { !$0.isOfQuery }.map(\.lock) } }
+
+  /// The running statement has locked a table in `mode`.
+  package func add(_ table: TableID) {
+    state.withLock { state in
+      let lock = TableLock(table, state.mode, isGranted: true)
+      guard !state.entries.contains(where: { $0.lock == lock && !$0.isOfQuery }) else { return }
+      state.entries.append(Entry(lock: lock, isOfQuery: false))
+    }
+  }
+
+  /// A query reads these tables.
+  package func add(reading tables: [TableID]) {
+    state.withLock { state in
+      for table in tables {
+        let lock = TableLock(table, .accessShare, isGranted: true)
+        if !state.entries.contains(where: { $0.lock == lock }) {
+          state.entries.append(Entry(lock: lock, isOfQuery: true))
+        }
+      }
+    }
+  }
+
+  /// - Parameter count: `count` at the savepoint to which the transaction rolls back.
+  package func release(keeping count: Int = 0) {
+    let holder = state.withLock { state in
+      if state.entries.count > count { state.entries.removeLast(state.entries.count - count) }
+      return count == 0 ? state.holder.take() : nil
+    }
+    holder?.end()
+  }
+
+  /// The transaction that stands for these locks in reports of waits. The first call begins it, and it ends with the locks.
+  /// - Returns: nil where they have gone meanwhile.
+  package func holder(_ begin: () -> (id: TransactionID, end: @Sendable () -> Void)) -> TransactionID? {
+    state.withLock { state in
+      if state.entries.isEmpty { return nil }
+      state.holder = state.holder ?? begin()
+      return state.holder?.id
+    }
+  }
+}

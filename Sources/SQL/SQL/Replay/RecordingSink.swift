@@ -1,0 +1,95 @@
+import Coding
+import Keys
+import SessionState
+import Values
+
+/// What a statement has sent to its client.
+struct ShownResult {
+  fileprivate(set) var columns: [ResultColumn]?
+  /// Of its rows, its notices and the data of `COPY`.
+  fileprivate(set) var digest = RunningDigest()
+  /// Whether the client has got something that it cannot get twice.
+  fileprivate(set) var hasBegun = false
+
+  /// A table that was made or rewritten again has other numbers, on which no client relies within a transaction.
+  func hasColumns(of other: ShownResult) -> Bool {
+    (columns ?? []).elementsEqual(other.columns ?? []) { $0.name == $1.name && $0.type == $1.type }
+  }
+}
+
+/// Passes a statement's results on to the client, and notes them. During a replay it has no client.
+///
+/// Cursors and deferred triggers keep their sink, so a session has only one of these.
+final class RecordingSink: ResultSink, @unchecked Sendable {
+  // `@unchecked`: one statement uses it at a time, and waits for each call.
+
+  var client: (any ResultSink)?
+  private var shown = ShownResult()
+  private var scratch = ByteWriter(clusterVersion: ClusterVersion.known.upperBound)
+
+  private static let scratchBytesMax = 64 << 10
+
+  /// What has been sent since the last call.
+  func take() -> ShownResult { exchange(&shown, with: ShownResult()) }
+
+  private func digestScratch() {
+    shown.digest.add(scratch.bytes)
+    scratch.bytes.removeAll(keepingCapacity: scratch.count <= Self.scratchBytesMax)
+  }
+
+  func columns(_ columns: [ResultColumn]) {
+    shown.columns = columns
+    shown.hasBegun = true
+    client?.columns(columns)
+  }
+
+  /// Row by row, since a second run may have other batches.
+  func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) throws(SQLError) -> Int {
+    shown.hasBegun = true
+    let count = try client?.rows(rows, columns: columns, settings: settings) ?? rows.count
+    for place in rows.startIndex..<rows.startIndex + count {
+      for value in rows[place] { scratch.write(value) }
+      digestScratch()
+    }
+    return count
+  }
+
+  func complete(tag: String) { client?.complete(tag: tag) }
+  func emptyQuery() { client?.emptyQuery() }
+  var isFull: Bool { client?.isFull ?? false }
+  func drain() async throws(SQLError) { try await client?.drain() }
+
+  func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError) {
+    scratch.write(notice)
+    digestScratch()
+    try await client?.notice(notice, severity: severity)
+  }
+
+  func parameterStatus(name: String, value: String) async throws(SQLError) {
+    try await client?.parameterStatus(name: name, value: value)
+  }
+
+  func copyInBegin(format: DataFormat, columnCount: Int) async throws(SQLError) {
+    shown.hasBegun = true
+    try await client?.copyInBegin(format: format, columnCount: columnCount)
+  }
+
+  func copyData() async throws(SQLError) -> [UInt8]? { try await client?.copyData() }
+
+  func copyOutBegin(format: DataFormat, columnCount: Int) async throws(SQLError) {
+    shown.hasBegun = true
+    try await client?.copyOutBegin(format: format, columnCount: columnCount)
+  }
+
+  func copyOut(_ bytes: [UInt8], rowEnds: [Int]) async throws(SQLError) {
+    var start = 0
+    for end in rowEnds {
+      scratch.bytes += bytes[start..<end]
+      digestScratch()
+      start = end
+    }
+    try await client?.copyOut(bytes, rowEnds: rowEnds)
+  }
+
+  func copyOutEnd() async throws(SQLError) { try await client?.copyOutEnd() }
+}

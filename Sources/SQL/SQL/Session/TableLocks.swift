@@ -1,0 +1,128 @@
+import Binder
+import Keys
+import Operations
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// Has a statement wait for the table locks of other sessions ("Table locks" on the module's page).
+enum TableLocks {
+  /// A definition that could make an open reader of its table fail waits for that reader's transaction first.
+  static func awaitReaders(before syntax: StatementSyntax, in session: isolated SQLSession) async throws(SQLError) {
+    guard syntax.changesSchema else { return }
+    let locks = session.shownLocks()
+    // In a transaction, later statements could no longer wait: the readers may wait for it by then.
+    if case .alterTable(_, _, let alterations, _) = syntax, session.isAlone, alterations.allSatisfy(\.sparesReaders) {
+      return
+    }
+    let relations = syntax.relationsTakenFromReaders
+    // A step of a definition may hold tables already for which later readers wait.
+    if relations.isEmpty || session.place.isPart { return }
+    let context = session.bindingContext()
+    let held = locks.explicit.filter { $0.mode == .accessExclusive }.map(\.table)
+    // The statement itself refuses a role without the right.
+    let objects = relations.compactMap(context.object).filter {
+      session.rights.owns($0) || session.rights.has(.truncate, on: $0) || session.rights.has(.update, on: $0)
+    }
+    let tables = objects.map { $0.partition?.table ?? $0.id }.filter {
+      session.dataPlane.catalog.tables[$0]?.isTemporary == false && !held.contains($0)
+    }
+    var isNoWait = false
+    if case .lockTables(_, _, true) = syntax { isNoWait = true }
+    try await awaitLocks(on: tables, isNoWait: isNoWait, in: session)
+  }
+
+  /// Waits for the locks that cross the mode of the running statement.
+  static func awaitLocks(on tables: [TableID], isNoWait: Bool, in session: isolated SQLSession) async throws(SQLError) {
+    guard let first = tables.first else { return }
+    let timeout = isNoWait ? 1 : UInt64(session.settings.lockTimeoutMilliseconds)
+    let data = session.transaction?.data
+    data?.setLockTimeout(milliseconds: timeout)
+    session.activity.changes(first)
+    defer {
+      session.activity.changes(nil)
+      session.passOnLockTimeout()
+    }
+    do throws(SQLError) {
+      try await session.dataPlane.awaitLocks(
+        on: tables, before: session.shownLocks(), in: data?.id,
+        options: TransactionOptions(lockTimeoutMilliseconds: timeout, processID: session.facts.processID),
+        deadline: session.statementDeadline())
+    } catch  where isNoWait && error.state == .lockNotAvailable {
+      throw .lockNotObtained(on: session.catalog.tables[first]?.name ?? "", after: error)
+    }
+  }
+}
+
+extension SQLError {
+  /// For `NOWAIT`.
+  static func lockNotObtained(on table: String, after timeout: SQLError) -> SQLError {
+    SQLError(.lockNotAvailable, "could not obtain lock on relation \"\(table)\"", detail: timeout.detail)
+  }
+}
+
+extension SQLSession {
+  /// The session's table locks, which the statements of other sessions mind from now on.
+  func shownLocks() -> SessionLocks {
+    if !exchange(&hasShownLocks, with: true) { dataPlane.mind(activity.tableLocks) }
+    return activity.tableLocks
+  }
+
+  func lockTables(readBy statement: CachedStatement) { lock(reading: statement.readTables) }
+
+  /// A read of the past needs no lock, and a stand-in's transaction goes on elsewhere.
+  func lock(reading tables: [TableID]) {
+    if !tables.isEmpty, standIn == nil, readTime == nil { shownLocks().add(reading: tables) }
+  }
+}
+
+extension BoundStatement {
+  /// The tables that it reads without locking or changing their rows. The transaction knows the others.
+  var readTables: [TableID] {
+    if case .select(let query) = body, query.innermostLocking != nil { return [] }
+    return Set(tables.map(\.id)).subtracting(parts.compactMap { $0.changedTable?.id }).sorted()
+  }
+}
+
+extension StatementSyntax {
+  fileprivate var relationsTakenFromReaders: [RelationSyntax] {
+    guard lockMode == .accessExclusive else { return [] }
+    return switch self {
+    case .dropTables(let relations, _, _), .truncate(let relations, _, _), .lockTables(let relations, _, _): relations
+    case .rename(let rename) where [.table, .column, .materializedView].contains(rename.type): [rename.relation]
+    case .alterTable(_, let relation, _, _), .moveToSchema(_, let relation, _, _), .refreshView(let relation, _, _):
+      [relation]
+    default: []
+    }
+  }
+}
+
+extension AlterationSyntax {
+  /// Whether each statement that works without it works with it, too.
+  fileprivate var sparesReaders: Bool {
+    switch self {
+    case .addColumn(let column, _): column.isOptional
+    case .setDefault(_, let value): value != nil
+    case .setNotNull(_, let isNotNull): !isNotNull
+    case .split, .tune, .validateConstraint: true
+    default: false
+    }
+  }
+}
+
+extension ColumnSyntax {
+  /// Whether all rows get one value in the new column, also those that an older statement inserts.
+  fileprivate var isOptional: Bool {
+    let hasConstant = constraints.contains { if case .defaultValue(.constant) = $0.kind { true } else { false } }
+    guard type.names.last?.contains("serial") != true else { return false }
+    return constraints.allSatisfy { constraint in
+      switch constraint.kind {
+      case .notNull, .defaultValue: hasConstant
+      case .null, .timing, .foreignKey: true
+      default: false
+      }
+    }
+  }
+}

@@ -1,0 +1,218 @@
+import Node
+import Operations
+import SQL
+import SessionState
+import Simulation
+import Testing
+import Values
+
+@Suite("A block whose leader dies")
+struct TransactionReplayTests {
+  private let cluster: SimulatedCluster
+  private let leader: Int
+  private let gateway: Int
+  private let client: OpenSession
+  private let other: OpenSession
+
+  init() throws {
+    (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    try OpenSession(on: 1, of: cluster).run(
+      """
+      CREATE TABLE nests (id int8 PRIMARY KEY, eggs int8); INSERT INTO nests SELECT g, 0 FROM generate_series(1, 4) g;
+      CREATE TABLE visits (
+        id bigserial PRIMARY KEY, nest int8 REFERENCES nests INITIALLY DEFERRED, token uuid UNIQUE DEFAULT gen_random_uuid(),
+        began timestamptz DEFAULT now(), written timestamptz DEFAULT clock_timestamp());
+      CREATE FUNCTION lay(nest int8) RETURNS int8 LANGUAGE sql AS 'UPDATE nests SET eggs = eggs + 1 WHERE id = nest RETURNING eggs'
+      """)
+    cluster.advance(seconds: 1)
+    leader = try cluster.leaderOfTable("nests")
+    gateway = leader % 3 + 1
+    client = try OpenSession(on: gateway, of: cluster, connection: 1)
+    other = try OpenSession(on: gateway, of: cluster, connection: 2)
+  }
+
+  private var replayCount: UInt64 { cluster.world.faults.probeCount("a transaction is replayed") }
+
+  private func killLeader() { cluster.crash(leader, .kill) }
+
+  private func texts(_ sql: String, of session: OpenSession) throws -> [[String?]] {
+    try cluster.run(on: gateway) { [own = session.session] _ in try await own.answer(to: sql).rows }
+  }
+
+  private func eggs() throws -> String { try other.run("SELECT eggs FROM nests ORDER BY id") }
+
+  private func failure(of sql: String) -> SQLError? { #expect(throws: SQLError.self) { try client.run(sql) } }
+
+  @Test("goes on, and commits once", arguments: ["COMMIT", "SELECT lay(2); SELECT lay(2) - 2; COMMIT"])
+  func goesOn(rest: String) throws {
+    try client.run("BEGIN")
+    #expect(try client.run("UPDATE nests SET eggs = eggs + 1 WHERE id = 1 RETURNING eggs") == "1")
+    killLeader()
+    try client.run(rest)
+    #expect(try eggs() == (rest == "COMMIT" ? "1 0 0 0" : "1 2 0 0"))
+    #expect(replayCount == 1)
+  }
+
+  @Test("stores the ids, random values and times that its client was shown, also those of a home")
+  func repeatsValues() throws {
+    try client.run("BEGIN")
+    var shown = try texts("INSERT INTO visits (nest) VALUES (1), (2) RETURNING *", of: client)
+    shown += try texts("INSERT INTO visits (id, nest) VALUES (nextval('visits_id_seq'), 3) RETURNING *", of: client)
+    _ = try texts("SELECT random(), statement_timestamp(), currval('visits_id_seq')", of: client)
+    cluster.advance(seconds: 1)
+    killLeader()
+    try client.run("COMMIT")
+    #expect(try texts("TABLE visits ORDER BY id", of: other) == shown)
+    #expect(replayCount == 1)
+  }
+
+  @Test("finds currval as it was before the block")
+  func formerValue() throws {
+    let former = try client.run("SELECT nextval('visits_id_seq')")
+    try client.run(
+      "BEGIN; UPDATE nests SET eggs = currval('visits_id_seq') WHERE id = 1; SELECT nextval('visits_id_seq')")
+    killLeader()
+    try client.run("COMMIT")
+    #expect(try eggs() == "\(former) 0 0 0")
+  }
+
+  @Test(
+    "fails if its client has seen what is no longer true",
+    arguments: [
+      "SELECT eggs FROM nests WHERE id = 1 FOR UPDATE", "UPDATE nests SET eggs = 5 WHERE id = 1 AND eggs = 0",
+      "DO $$ BEGIN RAISE NOTICE '%', lay(1); END $$", "SELECT lay(2); COPY nests TO STDOUT",
+    ])
+  func changedAnswer(sql: String) throws {
+    try client.run("BEGIN; SAVEPOINT s; \(sql)")
+    killLeader()
+    try other.run("UPDATE nests SET eggs = 7 WHERE id = 1")
+    #expect(failure(of: "SELECT lay(3)")?.detail?.hasSuffix("another answer the second time.") == true)
+    #expect(failure(of: "ROLLBACK TO s")?.state == .serializationFailure)
+    try client.run("COMMIT")
+    #expect(try eggs() == "7 0 0 0")
+  }
+
+  @Test("keeps its savepoints, local settings, cursors, prepared statements and temporary tables")
+  func sessionState() throws {
+    try client.run(
+      """
+      BEGIN; SET LOCAL my.nest = 4; CREATE TEMP TABLE scratch AS SELECT 9::int8 AS n; PREPARE one AS SELECT lay(1); EXECUTE one;
+      DECLARE c CURSOR FOR SELECT id FROM nests ORDER BY id; FETCH 2 c; SAVEPOINT s; SELECT lay(2)
+      """)
+    #expect(failure(of: "INSERT INTO nests VALUES (1, 0)")?.state == .uniqueViolation)
+    killLeader()
+    #expect(
+      try client.run("ROLLBACK TO s; FETCH 1 c; TABLE scratch; SELECT lay(current_setting('my.nest')::int8)") == "3 9 1"
+    )
+    try client.run("COMMIT")
+    #expect(try eggs() == "1 0 0 1")
+    #expect(replayCount == 1)
+  }
+
+  @Test("holds its advisory locks throughout, and a savepoint releases the later ones")
+  func advisoryLocks() throws {
+    func isFree(_ key: Int) throws -> Bool {
+      try other.run("SELECT pg_try_advisory_xact_lock(\(key))::int::int8") == "1"
+    }
+    try client.run(
+      "BEGIN; SELECT pg_advisory_xact_lock(1); SELECT lay(1); SAVEPOINT s; SELECT pg_advisory_xact_lock(2)")
+    killLeader()
+    try client.run("SELECT lay(2)")
+    #expect(try [isFree(1), isFree(2)] == [false, false])
+    try client.run("ROLLBACK TO s")
+    #expect(try [isFree(1), isFree(2)] == [false, true])
+    try client.run("COMMIT")
+    #expect(try isFree(1) && eggs() == "1 0 0 0")
+  }
+
+  @Test("goes on with a portal that is half read, and with the commit of a Sync", arguments: [true, false])
+  func extendedProtocol(isBlock: Bool) throws {
+    let rows = RowSink()
+    @Sendable func bind(_ sql: String, as name: String, _ session: any Session) async throws {
+      try await session.parse(name: "", sql: sql, parameterTypes: [])
+      try await session.bind(portal: name, statement: "", parameters: [], parameterFormats: [], resultFormats: [])
+    }
+    if isBlock { try client.run("BEGIN") }
+    try cluster.run(on: gateway) { [session = client.session] _ in
+      try await bind("UPDATE nests SET eggs = eggs + 1", as: "", session)
+      _ = try await session.execute(portal: "", maxRows: 0, syncFollows: false, sink: rows)
+      try await bind("SELECT id FROM nests ORDER BY id", as: "half", session)
+      _ = try await session.execute(portal: "half", maxRows: 2, syncFollows: false, sink: rows)
+      try await bind("SELECT lay(1)", as: "later", session)
+    }
+    killLeader()
+    try cluster.run(on: gateway) { [session = client.session] _ in
+      for portal in isBlock ? ["later", "half"] : [] {
+        _ = try await session.execute(portal: portal, maxRows: 0, syncFollows: false, sink: rows)
+      }
+      try await session.sync()
+    }
+    if isBlock { try client.run("COMMIT") }
+    #expect(rows.rows.compactMap { PairTable.integer($0[0]) } == (isBlock ? [1, 2, 2, 3, 4] : [1, 2]))
+    #expect(try eggs() == (isBlock ? "2 1 1 1" : "1 1 1 1"))
+    #expect(replayCount == 1)
+  }
+
+  @Test("is replayed from the start of its chain")
+  func chained() throws {
+    try client.run("BEGIN; SELECT lay(1); COMMIT AND CHAIN; SELECT lay(2)")
+    killLeader()
+    try client.run("COMMIT")
+    #expect(try eggs() == "1 1 0 0")
+  }
+
+  @Test(
+    "gets 40001 with the reason where it cannot be replayed",
+    arguments: [
+      ("BEGIN ISOLATION LEVEL REPEATABLE READ", ReplayOutcome.isolation),
+      ("BEGIN; SET LOCAL apus.replay = off", .disabled),
+      ("BEGIN; SELECT setval('visits_id_seq', 5)", .sideEffect), ("BEGIN; SELECT pg_advisory_lock(1)", .sideEffect),
+      ("BEGIN; COPY nests FROM STDIN", .sideEffect),
+      ("BEGIN; PREPARE p AS SELECT 1; EXECUTE p; DEALLOCATE p", .sideEffect),
+      ("BEGIN; DECLARE c CURSOR WITH HOLD FOR TABLE nests; COMMIT; BEGIN; FETCH c", .sideEffect),
+      ("BEGIN; SELECT length('\(String(repeating: "a", count: 3 << 20))')", .tooLarge),
+    ].map { (Script($0), $1) })
+  func refusals(start: Script, outcome: ReplayOutcome) throws {
+    try client.run("\(start.sql); SELECT lay(1)")
+    killLeader()
+    let error = failure(of: "COMMIT")
+    #expect(error?.state == .serializationFailure)
+    #expect(error?.detail?.contains(try #require(outcome.reason)) == true)
+    #expect(try eggs() == "0 0 0 0" && client.run("SELECT lay(1)") == "1")
+  }
+
+  @Test("does not hide the 40001 that a function raises")
+  func raised() throws {
+    try client.run("BEGIN; SELECT lay(1)")
+    #expect(failure(of: "DO $$ BEGIN RAISE serialization_failure; END $$")?.state == .serializationFailure)
+    #expect(replayCount == 0)
+  }
+
+  @Test("is not replayed while its commit may have happened")
+  func unknownOutcome() throws {
+    try client.run(
+      "BEGIN; UPDATE nests SET eggs = eggs + 1 WHERE id = 1; INSERT INTO t VALUES (1, 1) ON CONFLICT DO NOTHING")
+    for point in ["hold back the last binding prepare", "a gateway dies between prepare and commit"] {
+      cluster.world.faults.set(point, probability: 0.999)
+    }
+    #expect(failure(of: "COMMIT")?.state == .statementCompletionUnknown)
+    #expect(replayCount == 0 && cluster.world.faults.probeCount("a replay gets another answer") == 0)
+  }
+
+  @Test("ends a replay at the statement's timeout")
+  func timeout() throws {
+    try client.run("BEGIN; SET LOCAL statement_timeout = '5s'; SELECT lay(1)")
+    killLeader()
+    try other.run("BEGIN; SELECT FROM nests WHERE id = 1 FOR UPDATE")
+    #expect(failure(of: "COMMIT")?.state == .queryCanceled)
+    try other.run("COMMIT")
+    #expect(try client.run("SELECT lay(1)") == "1")
+  }
+
+  /// Keeps a long text out of the test's name.
+  struct Script: CustomTestStringConvertible {
+    let sql: String
+    init(_ sql: String) { self.sql = sql }
+    var testDescription: String { String(sql.prefix(60)) }
+  }
+}

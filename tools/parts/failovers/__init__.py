@@ -1,0 +1,1 @@
+"""Programs that never retry, for `tools/faults failovers`."""
