@@ -47,7 +47,9 @@ extension Gateway {
     for step in steps {
       switch step {
       case .forward(let next): forward(next)
-      case .found(let victim, let cycle):
+      case .found(let youngest, let cycle):
+        // A session can replay an ordinary transaction, and a migration's tool would have to be run again.
+        let victim = Set(cycle).subtracting(catalog.owners).max() ?? youngest
         if victim.gateway == router.node {
           sacrifice(victim, cycle)
         } else {
@@ -70,6 +72,7 @@ extension Gateway {
     let waits = zip(cycle, cycle.dropFirst() + cycle.prefix(1)).map { "Transaction \($0) waits for transaction \($1)." }
     var error = SQLError(.deadlockDetected, "deadlock detected", hint: "Run the transaction again.")
     error.detail = waits.joined(separator: "\n")
+    if !transaction.changesSchema, !catalog.owners.isDisjoint(with: cycle) { error = error.with(.changedTable) }
     transaction.interrupt(error)
   }
 
@@ -189,4 +192,9 @@ extension GatewayTransaction {
 
   /// The transactions that hold what it waits for.
   var blockers: [TransactionID] { Set(currentWaits.flatMap(\.report.holders)).sorted() }
+}
+
+extension CatalogSnapshot {
+  /// The open transactions that have changed definitions.
+  fileprivate var owners: Set<TransactionID> { Set(pending.values.map(\.owner)) }
 }

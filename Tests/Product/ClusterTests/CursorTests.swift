@@ -114,7 +114,7 @@ extension ClusterTests {
       """)
     defer {
       _ = try? reader.execute("ROLLBACK")
-      _ = try? writer.execute("DROP SCHEMA removals CASCADE")
+      _ = try? writer.execute("ROLLBACK; DROP SCHEMA removals CASCADE")
     }
     try writer.execute("SET search_path = removals")
     for table in ["t", "plain"] {
@@ -129,16 +129,18 @@ extension ClusterTests {
         "SELECT 3 FROM generate_series(1, 8990) UNION ALL SELECT v + more FROM \(table) WHERE k > 8990",
       ]
     }
+    // The changes would wait for a reader that came before them.
+    try writer.execute("BEGIN; LOCK t, plain")
     try reader.execute("BEGIN ISOLATION LEVEL \(isolation)")
     for (number, query) in queries.enumerated() {
       try reader.execute("DECLARE c\(number) CURSOR FOR \(query); FETCH 10 FROM c\(number)")
     }
     for change in [
       "CREATE TABLE t3 PARTITION OF t FOR VALUES FROM (10000) TO (20000)", "UPDATE t SET id = 10000 WHERE id = 9000",
-      "DROP INDEX by_k", "DROP INDEX CONCURRENTLY plain_k", "ALTER TABLE t DROP CONSTRAINT positive",
+      "DROP INDEX by_k", "ALTER TABLE t DROP CONSTRAINT positive",
       "ALTER TABLE t DROP v, DROP mood", "ALTER TABLE plain DROP v, DROP more, DROP mood",
       "ALTER TABLE plain RENAME k TO other",
-      "ALTER TABLE t RENAME TO renamed", "INSERT INTO plain VALUES (9001, 9001)",
+      "ALTER TABLE t RENAME TO renamed", "INSERT INTO plain VALUES (9001, 9001)", "COMMIT", "DROP INDEX CONCURRENTLY plain_k",
     ] { try writer.execute(change) }
     for (number, query) in queries.enumerated() {
       let rows = try reader.execute("FETCH ALL FROM c\(number)").rows

@@ -123,7 +123,7 @@ struct AttachmentTests {
     let (_, session) = try begin()
     try session.run(Self.attach)
     let reader = try OpenSession(on: 2, of: cluster)
-    try reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY; SELECT count(*) FROM p1")
+    try reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY; SELECT 1")
     try session.run(Self.detach)
     try session.run("UPDATE t SET v = 8, w = 0")
     try session.run("DROP TABLE t")

@@ -81,7 +81,8 @@ struct CatalogLeaseTests {
     let gateway = try #require(cluster.members.first { $0 != leader })
     let catalog = try #require(cluster.registry.core(of: leader)).catalog
     let session = try OpenSession(on: gateway, of: cluster)
-    let answer = try session.start("BEGIN; CREATE TABLE t (k int8 PRIMARY KEY); INSERT INTO t VALUES (1)")
+    let answer = try session.start(
+      "SET apus.replay = off; BEGIN; CREATE TABLE t (k int8 PRIMARY KEY); INSERT INTO t VALUES (1)")
     try #require(
       cluster.world.run(until: { !catalog.current.pending.isEmpty }, limitNanoseconds: 20_000_000_000) == true)
     cluster.world.network.partition([cluster.members.filter { $0 != gateway }, [gateway]])

@@ -180,6 +180,10 @@ struct ColocationTests {
       """)
     let writer = try OpenSession(on: 2, of: scene.cluster)
     try writer.run("BEGIN; DELETE FROM a WHERE id = 1")
+    let core = try #require(scene.cluster.registry.core(of: 3))
+    core.runtime.loops[0].spawn { _ = try? await core.run(sql, timeout: "60s") }
+    scene.cluster.world.advance(nanoseconds: 3_000_000_000)
+    // The move would wait for a reader that came before it.
     let reader = try OpenSession(on: 1, of: scene.cluster)
     try reader.run(
       """
@@ -187,9 +191,6 @@ struct ColocationTests {
       DECLARE c CURSOR FOR SELECT 0 FROM generate_series(1, 5000) UNION ALL SELECT sum(v) FROM a WHERE tenant = 1;
       MOVE 1 IN c
       """)
-    let core = try #require(scene.cluster.registry.core(of: 3))
-    core.runtime.loops[0].spawn { _ = try? await core.run(sql, timeout: "60s") }
-    scene.cluster.world.advance(nanoseconds: 3_000_000_000)
     try scene.run("SET lock_timeout = 1; UPDATE a SET id = -id WHERE id IN (2, 4); INSERT INTO a VALUES (1, 99, NULL)")
     try writer.run("COMMIT")
     try scene.wait { scene.ranges.count == 6 }

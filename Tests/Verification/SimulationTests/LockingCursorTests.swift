@@ -13,7 +13,7 @@ struct LockingCursorTests {
     other = try OpenSession(on: 2, of: cluster)
     for sql in [
       "CREATE TABLE stock (id bigint PRIMARY KEY, n bigint)", "INSERT INTO stock VALUES (1, 0), (2, 0), (3, 0)",
-      "BEGIN",
+      "SET apus.replay = off", "BEGIN",
       "DECLARE c CURSOR FOR SELECT * FROM stock ORDER BY id FOR UPDATE", "FETCH c",
       "UPDATE stock SET n = 1 WHERE id = 1",
     ] { try session.run(sql) }

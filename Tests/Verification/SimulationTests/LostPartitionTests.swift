@@ -116,7 +116,8 @@ struct LostPartitionTests {
   func serializable() throws {
     let (cluster, _, session) = try begin()
     let reader = try OpenSession(on: 2, of: cluster)
-    try reader.run("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT count(*) FROM p1")
+    // The rollback releases the table's lock, and the read still counts.
+    try reader.run("BEGIN ISOLATION LEVEL SERIALIZABLE; SAVEPOINT s; SELECT count(*) FROM p1; ROLLBACK TO s")
     try session.run("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT count(*) FROM other; TRUNCATE p1; COMMIT")
     let error = #expect(throws: SQLError.self) { try reader.run("INSERT INTO other VALUES (1); COMMIT") }
     #expect(error?.state == .serializationFailure)

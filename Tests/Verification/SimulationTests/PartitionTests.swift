@@ -46,7 +46,9 @@ struct PartitionTests {
         "CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2) TABLESPACE own", "INSERT INTO p VALUES (1), (2)",
       ] { _ = try await core.run(statement, timeout: "60s") }
       let reader = try await core.openSession(timeout: "60s")
-      #expect(try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM p").count == 2)
+      #expect(
+        try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SAVEPOINT s; SELECT * FROM p; ROLLBACK TO s").count
+          == 2)
       _ = try await core.run("DROP TABLE p2", timeout: "60s")
       do throws(SQLError) {
         let rows = try await reader.run("SELECT * FROM p")

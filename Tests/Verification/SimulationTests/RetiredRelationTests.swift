@@ -106,7 +106,7 @@ struct RetiredRelationTests {
         "CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2)", "CREATE INDEX ON p (v)",
         "INSERT INTO p VALUES (1, 7), (2, 7)",
       ] { _ = try await other.run(sql) }
-      _ = try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM p; SAVEPOINT s")
+      _ = try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SAVEPOINT s; SELECT FROM p; ROLLBACK TO s")
       _ = try await other.run(change)
       for (condition, count) in [("true", 2), ("k = 1", 1), ("v = 7", 2)] {
         do throws(SQLError) {
@@ -124,7 +124,7 @@ struct RetiredRelationTests {
   func sameName() throws {
     try SimulatedCluster.withTable(seed: 11).0.run(on: 1) { core in
       let reader = try await core.openSession(timeout: "9s")
-      _ = try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM t")
+      _ = try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SAVEPOINT s; SELECT FROM t; ROLLBACK TO s")
       for sql in ["ALTER TABLE t RENAME TO old", "CREATE TABLE t (k int)"] {
         _ = try await core.run(sql, timeout: "9s")
       }

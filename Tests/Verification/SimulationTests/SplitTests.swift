@@ -101,7 +101,7 @@ struct SplitTests {
     let leader = try cluster.leaderOfTable()
     let session = try cluster.run(on: leader % 3 + 1) { core in
       let session = try await core.openSession(timeout: "60s")
-      _ = try await session.run("BEGIN; INSERT INTO t VALUES (9, 1)")
+      _ = try await session.run("SET apus.replay = off; BEGIN; INSERT INTO t VALUES (9, 1)")
       return session
     }
     cluster.crash(leader, .kill)

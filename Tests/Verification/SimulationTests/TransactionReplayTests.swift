@@ -181,6 +181,22 @@ struct TransactionReplayTests {
     #expect(try eggs() == "0 0 0 0" && client.run("SELECT lay(1)") == "1")
   }
 
+  @Test("gives way to a migration in a deadlock", arguments: ["READ COMMITTED", "REPEATABLE READ"])
+  func deadlockWithMigration(level: String) throws {
+    try client.run("BEGIN ISOLATION LEVEL \(level); INSERT INTO visits (nest) VALUES (1)")
+    try other.run("BEGIN; CREATE TABLE feathers (nest int8 REFERENCES nests)")
+    let commit = try client.start("COMMIT")
+    cluster.advance(seconds: 1)
+    try other.run("ALTER TABLE visits ADD note text; COMMIT")
+    let isReplayed = level == "READ COMMITTED"
+    if isReplayed {
+      _ = try commit()
+    } else {
+      #expect(#expect(throws: SQLError.self, performing: commit)?.state == .deadlockDetected)
+    }
+    #expect(try other.run("SELECT count(*) FROM visits") == (isReplayed ? "1" : "0"))
+  }
+
   @Test("does not hide the 40001 that a function raises")
   func raised() throws {
     try client.run("BEGIN; SELECT lay(1)")
@@ -197,6 +213,14 @@ struct TransactionReplayTests {
     }
     #expect(failure(of: "COMMIT")?.state == .statementCompletionUnknown)
     #expect(replayCount == 0 && cluster.world.faults.probeCount("a replay gets another answer") == 0)
+  }
+
+  @Test("is told of its lost locks, and not of a duplicate that they had kept out")
+  func duplicateAfterLoss() throws {
+    try client.run("BEGIN; SET LOCAL apus.replay = off; SELECT FROM nests WHERE id = 1 FOR UPDATE")
+    killLeader()
+    try other.run("SELECT FROM nests WHERE id = 1 FOR UPDATE; INSERT INTO t VALUES (1, 1)")
+    #expect(failure(of: "INSERT INTO t VALUES (1, 1)")?.state == .serializationFailure)
   }
 
   @Test("ends a replay at the statement's timeout")

@@ -30,12 +30,18 @@ struct WriterBesideBuildTests {
     #expect(error?.state.code == "42704")
   }
 
-  @Test("cannot commit more than four seconds later")
-  func longWriterBesideBuild() throws {
+  @Test("can commit more than four seconds later only by a replay", arguments: [true, false])
+  func longWriterBesideBuild(replays: Bool) throws {
     cluster.advance(seconds: 5)
-    let error = #expect(throws: SQLError.self) { try writer.run("COMMIT") }
-    #expect(error?.state == .serializationFailure)
+    if replays {
+      try writer.run("COMMIT")
+    } else {
+      let error = #expect(throws: SQLError.self) { try writer.run("SET apus.replay = off; COMMIT") }
+      #expect(error?.state == .serializationFailure)
+    }
     _ = try build()
-    #expect(try writer.run("SELECT count(*) FROM indexed") == "2")
+    #expect(
+      try writer.run("SELECT count(*), cardinality(apus_check('indexed'))::int8 FROM indexed")
+        == (replays ? "3 0" : "2 0"))
   }
 }

@@ -1,6 +1,7 @@
 """Draws an ORM's transactions beside one of its migrations, and the order of their statements."""
 
 import random
+import re
 from dataclasses import dataclass
 
 SCHEMA = """DROP SCHEMA IF EXISTS app CASCADE; CREATE SCHEMA app;
@@ -99,6 +100,13 @@ class Case:
     level: str
     rewrites: bool
     is_split: bool
+    replays: bool
+
+    @property
+    def shares_table(self) -> bool:
+        """Whether the migration is a block with a statement beside which PostgreSQL lets others lock or write rows."""
+        own = [step.sql for step in self.steps if step.session == 0]
+        return own[0].startswith("BEGIN") and any(re.search("REFERENCES|COMMENT|VALIDATE|CREATE INDEX", sql) for sql in own)
 
 
 def block(statements: list[str], level: str, ending: str = "COMMIT") -> list[str]:
@@ -142,4 +150,4 @@ def draw(seed: int) -> Case:
     steps = []
     while any(waiting):
         steps.append(dice.choices(waiting, [len(each) for each in waiting])[0].pop(0))
-    return Case(tuple(steps), level, rewrites, is_split=dice.random() < 0.5)
+    return Case(tuple(steps), level, rewrites, is_split=dice.random() < 0.5, replays=dice.random() < 0.5)

@@ -457,6 +457,9 @@ final class RowWriter {
 }
 
 extension SQLError {
+  /// Whether a request has only named an outdated version of its table.
+  package var needsNewPlan: Bool { state == .serializationFailure && cause == .changedTable }
+
   static func changedByTrigger(_ change: String) -> SQLError {
     SQLError(
       "27000", "tuple to be \(change) was already modified by an operation triggered by the current command",

@@ -217,6 +217,9 @@ extension SQLError {
   /// Whether it says that nothing of the transaction is committed, and is neither PostgreSQL's answer nor the application's own.
   var callsForReplay: Bool {
     if state == .statementCompletionUnknown { return !Rule.replaysAwaitSettlement.holds }
-    return state == .serializationFailure && !isRaised && cause != .movedToOtherPartition
+    return state == .serializationFailure && !isRaised && cause != .movedToOtherPartition || givesWayToMigration
   }
+
+  /// Apus locks a table more strictly than PostgreSQL for some changes, so it has deadlocks with migrations that PostgreSQL has not.
+  var givesWayToMigration: Bool { state == .deadlockDetected && cause == .changedTable }
 }

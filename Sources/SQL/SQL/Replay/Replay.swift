@@ -35,6 +35,7 @@ struct Replay {
   private let place: StatementPlace
   private let statementTime: Int64
   private let client: (any ResultSink)?
+  private let keepsTableLocks: Bool
 
   /// Of all replays for one statement of the client.
   private static let attemptsMax = 5
@@ -58,7 +59,7 @@ struct Replay {
       }
       if recording.isFit(session), recording.sink.take().hasBegun { recording.stop(.partialResult) }
       if attemptsLeft == 0 { recording.stop(.interrupted) }
-      guard let replay = Replay(of: session) else {
+      guard let replay = Replay(of: session, after: error) else {
         throw report(recording.obstacle ?? .sideEffect, of: error, statementCount: 0, session)
       }
       let outcome = await replay.run(session, attemptsLeft: &attemptsLeft, activate)
@@ -87,7 +88,7 @@ struct Replay {
     return explained
   }
 
-  private init?(of session: isolated SQLSession) {
+  private init?(of session: isolated SQLSession, after error: SQLError) {
     let recording = session.recording
     guard let start = recording.start, let transaction = session.transaction else { return nil }
     self.start = start
@@ -101,6 +102,7 @@ struct Replay {
     place = session.place
     statementTime = session.statementTime
     client = recording.sink.client
+    keepsTableLocks = !error.givesWayToMigration
   }
 
   // MARK: The second run
@@ -127,9 +129,10 @@ struct Replay {
     return .interrupted
   }
 
-  /// Takes the session back to the transaction's start. Its advisory locks and table locks stay, since no leader has lost these.
+  /// Takes the session back to the transaction's start. Its advisory locks stay, since no leader has lost these.
   private func rewind(_ session: isolated SQLSession) async {
     closePortals(session)
+    if !keepsTableLocks { session.activity.tableLocks.release() }
     await session.transaction?.takeData()?.rollback()
     session.settings.restore(lost.settingsBefore)
     session.settings.beginTransaction()
@@ -214,7 +217,7 @@ struct Replay {
   private func finish(_ session: isolated SQLSession) throws(SQLError) -> Portal? {
     let recording = session.recording
     recording.draws.begin(after: draws.prefix(steps.last?.drawCount ?? 0))
-    session.transaction?.takeLockCounts(ofSavepointsOf: lost)
+    session.transaction?.takeLockCounts(ofSavepointsOf: lost, withTables: keepsTableLocks)
     session.portals.nextNumber = nextPortalNumber
     let open = Set(portals.map(\.portal.number))
     session.portals.closeAll { open.contains($0.number) }

@@ -212,10 +212,10 @@ final class SessionTransaction {
   }
 
   /// After a replay: the session has kept the locks of the first run, so each savepoint releases the same ones as there.
-  func takeLockCounts(ofSavepointsOf first: SessionTransaction) {
+  func takeLockCounts(ofSavepointsOf first: SessionTransaction, withTables: Bool) {
     for (index, former) in zip(savepoints.indices, first.savepoints) {
       savepoints[index].session.locksTaken = former.session.locksTaken
-      savepoints[index].session.tableLockCount = former.session.tableLockCount
+      if withTables { savepoints[index].session.tableLockCount = former.session.tableLockCount }
     }
   }
 

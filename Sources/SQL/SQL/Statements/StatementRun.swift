@@ -488,7 +488,7 @@ final class StatementRun {
     guard let transaction = session.transaction, transaction.data != nil else { return true }
     let isFirst = transaction.statementCount == 0 && transaction.savepoints.isEmpty
     // Above READ COMMITTED the statement keeps its snapshot, which helps only where it needs a new plan.
-    let goesOn = data.options.isolation == .readCommitted || error.cause == .changedTable && !isFirst
+    let goesOn = data.options.isolation == .readCommitted || error.needsNewPlan && !isFirst
     if goesOn, !transaction.isStale, (try? await data.rollback(to: mark)) != nil {
       session.routines.lockedVersions.forgetThose(notIn: session.catalog)
       return true

@@ -10,8 +10,10 @@ PARTITIONS = """a: CREATE TABLE t (k int PRIMARY KEY, v int) PARTITION BY RANGE 
 SNAPSHOT = "a: CREATE TABLE other (); BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE other"
 ATTACH = "ALTER TABLE t ATTACH PARTITION loose FOR VALUES FROM (9) TO (99)"
 DETACH = "ALTER TABLE t DETACH PARTITION low"
-# It comes to the table only after its first rows.
-CURSOR = "a: BEGIN; DECLARE c CURSOR FOR SELECT 1 FROM generate_series(1, 100000) UNION ALL SELECT v FROM t; FETCH c"
+# It begins behind the change's lock, and comes to the table only after its first rows.
+CURSOR = """b: BEGIN; LOCK t
+    a: SET apus.replay = off; BEGIN
+    a: DECLARE c CURSOR FOR SELECT 1 FROM generate_series(1, 100000) UNION ALL SELECT v FROM t; FETCH c"""
 
 
 def failed_cursor(scene: Scene) -> None:
@@ -48,19 +50,19 @@ def serializable_duplicate(scene: Scene) -> None:
 
 def cursor_beside_rewrite(scene: Scene) -> None:
     for change in ("ALTER v TYPE text", "DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (v)"):
-        scene.play(f"{TABLE}\n{CURSOR}\nb: ALTER TABLE t {change}\na: MOVE ALL IN c -- 40001")
+        scene.play(f"{TABLE}\n{CURSOR}\nb: ALTER TABLE t {change}; COMMIT\na: MOVE ALL IN c -- 40001")
 
 
 def cursor_beside_partitions(scene: Scene) -> None:
     for change in ("DROP TABLE low", DETACH, ATTACH):
-        scene.play(f"{PARTITIONS}\n{CURSOR}\nb: {change}\na: MOVE ALL IN c -- 40001")
+        scene.play(f"{PARTITIONS}\n{CURSOR}\nb: {change}; COMMIT\na: MOVE ALL IN c -- 40001")
 
 
 def cursor_beside_dropped_default(scene: Scene) -> None:
     for column, state in (("mood DEFAULT 'ok'", "00000"), ("mood[] DEFAULT '{ok}'", "40001"), ("pair DEFAULT '(1)'", "40001")):
         scene.play(f"""{TABLE}; CREATE TYPE mood AS ENUM ('ok'); CREATE TYPE pair AS (n int); ALTER TABLE t ADD x {column}
             {CURSOR}
-            b: ALTER TABLE t DROP x
+            b: ALTER TABLE t DROP x; COMMIT
             a: MOVE ALL IN c -- {state}""")
 
 
@@ -72,7 +74,7 @@ def changed_partitions(scene: Scene) -> None:
 def emptied_partition(scene: Scene) -> None:
     scene.play(f"""a: CREATE TABLE t (k int PRIMARY KEY) PARTITION BY RANGE (k); CREATE TABLE rest PARTITION OF t DEFAULT
         a: INSERT INTO t SELECT generate_series(1, 101)
-        c: BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; TABLE t
+        c: BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT 1
         {SNAPSHOT}
         b: TRUNCATE rest
         a: TABLE t -- 40001

@@ -183,7 +183,7 @@ final class EventRunner {
       let version = executor.catalog.version
       let mark = keyValues.mark()
       do throws(SQLError) { return try await attempt(group) } catch {
-        guard error.cause == .changedTable, executor.catalog.version != version, mayRepeat(group) else { throw error }
+        guard error.needsNewPlan, executor.catalog.version != version, mayRepeat(group) else { throw error }
         try await keyValues.rollback(to: mark)
       }
     }

@@ -69,7 +69,7 @@ struct ForeignKeyChecks {
       do throws(SQLError) { return try await missing(rows, asksSnapshot: snapshotCounts, byProxy: hasProxyLocks) } catch
       {
         // The check has waited for a change of the referenced table, and COPY cannot run again as a whole.
-        guard error.cause == .changedTable, let before, let after = catalog.tables[key.referencedTable],
+        guard error.needsNewPlan, let before, let after = catalog.tables[key.referencedTable],
           before.version != after.version, key.referencedColumns.allSatisfy({ before.keepsColumn(at: $0, in: after) })
         else { throw error }
       }
