@@ -91,7 +91,10 @@ struct ScriptOptions: ParsableArguments {
       try PlacementCommand.File.reading(path) { try parse(ScriptFile($0, named: path)) }
     }
     var trial = ScriptTrial(
-      schema: try schema.flatMap { try read($0) { try $0.statements() } },
+      schema: try schema.flatMap { path in
+        // Each file begins with the default settings, as under psql. A dump leaves an empty search path.
+        [PlacedStatement("RESET ALL", at: path)] + (try read(path) { try $0.statements() })
+      },
       scripts: try script.map(Self.weighted).map { path, weight in
         try read(path) { try BenchScript($0, weight: weight) }
       },

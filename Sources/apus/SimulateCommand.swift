@@ -73,7 +73,7 @@ struct SimulateCommand: ParsableCommand {
     if scripts.isGiven {
       guard workload == "all", scale == 1, log == "critical", scenario?.options.isEmpty != false, !countMessages else {
         throw ValidationError(
-          "--script goes only with --seed, --seeds, --minutes, --faults, --nodes, --regions, --jobs, --keep-going and --json"
+          "Of the general options, --script takes --seed, --seeds, --minutes, --faults, --nodes, --regions, --jobs, --keep-going and --json"
         )
       }
       if scripts.topology != nil, scenario != nil { throw ValidationError("--topology takes no --nodes or --regions") }
@@ -88,6 +88,9 @@ struct SimulateCommand: ParsableCommand {
     if countMessages, regions != nil { throw ValidationError("--count-messages takes no --regions") }
     guard max(seed ?? 0, seeds ?? 0) < 1 << 62 else {
       throw ValidationError("--seed and --seeds have to be below 2^62")
+    }
+    guard (minutes ?? 1).isFinite, minutes ?? 1 > 0 else {
+      throw ValidationError("--minutes: a number above 0 is expected")
     }
     guard seeds != 0 else { throw ValidationError("--seeds 0: at least one is needed") }
     guard (1...1_000).contains(scale) else { throw ValidationError("--scale \(scale): 1 to 1000 is expected") }

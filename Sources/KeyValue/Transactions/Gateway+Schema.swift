@@ -214,8 +214,9 @@ extension Gateway {
       return nil
     }
     let claimed = claims.tables(of: found, in: catalog, now: router.now)
-    if lockingSessions[transaction?.options.processID]?.explicit.contains(where: { claimed.contains($0.table) }) == true
-    {
+    if lockingSessions[transaction?.options.processID]?.locks(upTo: .command).contains(where: {
+      claimed.contains($0.table)
+    }) == true {
       return nil
     }
     return claimed.contains { $0 != table && transaction?.uses($0) == true } ? nil : found

@@ -16,13 +16,14 @@ extension Gateway {
   package func mind(_ locks: SessionLocks) { lockingSessions.add(locks) }
 
   package func awaitLocks(
-    on tables: [TableID], before session: SessionLocks, in id: TransactionID?, options: TransactionOptions,
+    on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks, in id: TransactionID?,
+    options: TransactionOptions,
     deadline: Deadline?
   ) async throws(SQLError) {
     var request = TableUsersRequest(tables: [], claimant: TransactionID(start: .zero, client: 0, gateway: router.node))
     request.locks = LockQuestion(
-      tables: tables, mode: session.mode, session: session.processID, includesQueries: true,
-      held: session.explicit.filter { $0.mode == .accessExclusive }.map(\.table))
+      tables: tables, mode: session.mode, session: session.processID, origin: origin,
+      held: session.locks(upTo: .command).filter { $0.mode == .accessExclusive }.map(\.table))
     var holders = await users(request)
     if holders.isEmpty { return }
     // For the search for deadlocks, and for those who ask who waits.
@@ -108,12 +109,16 @@ extension Gateway {
     case .dropTables(let names, _, _):
       let view = transaction?.catalog ?? catalog
       request.tables = names.compactMap { view.table(schema: $0.schema, name: $0.name)?.id }
-    case .dropObjects(let ids, _): request.tables = ids
+    case .dropObjects(let ids, let cascade):
+      request.tables =
+        cascade ? Dependents(of: ids.filter { catalog.tables[$0] != nil }, in: catalog).gone.sorted() : ids
     default: request.tables = Self.tablesWritten(under: change, in: transaction?.catalog ?? catalog).sorted()
     }
+    let own = request.tables
+    request.tables += Self.parentsLeft(by: change.unwrapped, of: own, in: transaction?.catalog ?? catalog)
     // No other transaction has anything in a table that the transaction has made, or has changed already.
     request.tables = request.tables.filter { id in
-      catalog.tables[id].map(\.isTable) ?? false
+      catalog.tables[id].map { $0.isTable || $0.view != nil } ?? false
         && (transaction == nil || catalog.pending[id]?.owner != transaction?.id)
     }
     if request.tables.isEmpty { return nil }
@@ -123,10 +128,24 @@ extension Gateway {
       switch change.unwrapped {
       case .createTable: [TableID]()
       case .alterTable(let own, _): request.tables.filter { $0 == own }
-      default: request.tables
+      default: request.tables.filter(own.contains)
       }
     request.locks = LockQuestion(tables: locked, mode: session.mode, session: session.processID)
     return request
+  }
+
+  /// The other tables to which some tables refer no more after a change. They get a new version, which their writers would fail on.
+  private static func parentsLeft(by change: CatalogChange, of tables: [TableID], in catalog: CatalogSnapshot)
+    -> [TableID]
+  {
+    let kept: [ForeignKey]
+    switch change {
+    case .redefine(let table): kept = table.foreignKeys
+    case .dropTables, .dropObjects: kept = []
+    default: return []
+    }
+    let parents = tables.flatMap { catalog.tables[$0]?.foreignKeys ?? [] }.map(\.referencedTable)
+    return Set(parents).subtracting(kept.map(\.referencedTable) + tables).sorted()
   }
 
   // MARK: Asking

@@ -32,23 +32,25 @@ struct LockQuestion: Sendable {
   var mode: TableLock.Mode
   /// That of the statement.
   var session: Int32
-  /// Whether the locks of queries count.
-  var includesQueries = false
+  /// The last kind of locks that count.
+  var origin = SessionLocks.Origin.command
   /// The tables that the statement's transaction has locked against queries. A session that has read one of them came later. It may
   /// wait for that transaction already, so to wait for it would risk a deadlock that PostgreSQL's blocked reader cannot have.
   var held: [TableID] = []
 
   func concerns(_ other: SessionLocks) -> Bool {
     guard other.processID != session else { return false }
-    let isEarlier = includesQueries && !other.all.contains { held.contains($0.table) }
-    return (isEarlier ? other.all : other.explicit).contains { tables.contains($0.table) && $0.mode.crosses(mode) }
+    let isEarlier = origin != .command && !other.all.contains { held.contains($0.table) }
+    return other.locks(upTo: isEarlier ? origin : .command).contains {
+      tables.contains($0.table) && $0.mode.crosses(mode)
+    }
   }
 
   func write(to writer: inout ByteWriter) {
     for list in [tables, held] { writer.writeArray(list) { $0.writeVarint(UInt64($1.rawValue)) } }
     writer.writeCount(mode.rawValue)
     writer.writeVarint(UInt64(UInt32(bitPattern: session)))
-    writer.write(includesQueries)
+    writer.writeCount(origin.rawValue)
   }
 }
 
@@ -59,6 +61,9 @@ extension LockQuestion {
     guard let mode = TableLock.Mode(rawValue: try reader.readNarrow()) else { throw .malformed(what: "lock mode") }
     self.mode = mode
     session = Int32(bitPattern: try reader.readNarrow())
-    includesQueries = try reader.readBool()
+    guard let origin = SessionLocks.Origin(rawValue: try reader.readNarrow()) else {
+      throw .malformed(what: "origin of locks")
+    }
+    self.origin = origin
   }
 }

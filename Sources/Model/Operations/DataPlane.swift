@@ -93,7 +93,8 @@ package protocol DataPlane: AnyObject, Sendable {
   /// It holds up no session meanwhile.
   /// - Parameter transaction: that of the waiting statement, if it has begun.
   func awaitLocks(
-    on tables: [TableID], before session: SessionLocks, in transaction: TransactionID?, options: TransactionOptions,
+    on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks,
+    in transaction: TransactionID?, options: TransactionOptions,
     deadline: Deadline?
   ) async throws(SQLError)
 
@@ -147,7 +148,8 @@ extension DataPlane {
   package func relationSizes() async -> [TableID: UInt64] { [:] }
   package func mind(_ locks: SessionLocks) {}
   package func awaitLocks(
-    on tables: [TableID], before session: SessionLocks, in transaction: TransactionID?, options: TransactionOptions,
+    on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks,
+    in transaction: TransactionID?, options: TransactionOptions,
     deadline: Deadline?
   ) async throws(SQLError) {}
   package func openTransactions() async -> [TransactionActivity] { [] }

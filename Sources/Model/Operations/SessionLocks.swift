@@ -4,10 +4,20 @@ import Synchronization
 /// The table locks of one session's transaction. The session writes them, and its gateway reads them for the statements of all nodes
 /// that have to wait for one. Taking such a lock sends no message.
 package final class SessionLocks: Sendable {
+  /// What has taken a lock. A change that waits for one of these also waits for those before it.
+  package enum Origin: Int, Comparable, Sendable {
+    /// `LOCK`, or a definition.
+    case command
+    /// A prepared query with an asterisk, which fails if it gets other columns.
+    case preparedQuery
+    case query
+
+    package static func < (a: Origin, b: Origin) -> Bool { a.rawValue < b.rawValue }
+  }
+
   private struct Entry {
     var lock: TableLock
-    /// Whether only a query has taken it.
-    var isOfQuery: Bool
+    var origin: Origin
   }
 
   private struct State {
@@ -15,6 +25,11 @@ package final class SessionLocks: Sendable {
     var entries: [Entry] = []
     var mode = TableLock.Mode.accessExclusive
     var holder: (id: TransactionID, end: @Sendable () -> Void)?
+
+    mutating func add(_ lock: TableLock, from origin: Origin) {
+      if entries.contains(where: { $0.lock == lock && $0.origin <= origin }) { return }
+      entries.append(Entry(lock: lock, origin: origin))
+    }
   }
 
   package let processID: Int32
@@ -34,27 +49,18 @@ package final class SessionLocks: Sendable {
 
   package var count: Int { state.withLock { $0.entries.count } }
 
-  /// Those of `LOCK` and of definitions.
-  package var explicit: [TableLock] { state.withLock { $0.entries.filter { !$0.isOfQuery }.map(\.lock) } }
+  package func locks(upTo origin: Origin) -> [TableLock] {
+    state.withLock { $0.entries.filter { $0.origin <= origin }.map(\.lock) }
+  }
 
   /// The running statement has locked a table in `mode`.
   package func add(_ table: TableID) {
-    state.withLock { state in
-      let lock = TableLock(table, state.mode, isGranted: true)
-      guard !state.entries.contains(where: { $0.lock == lock && !$0.isOfQuery }) else { return }
-      state.entries.append(Entry(lock: lock, isOfQuery: false))
-    }
+    state.withLock { $0.add(TableLock(table, $0.mode, isGranted: true), from: .command) }
   }
 
-  /// A query reads these tables.
-  package func add(reading tables: [TableID]) {
+  package func add(reading tables: [TableID], from origin: Origin) {
     state.withLock { state in
-      for table in tables {
-        let lock = TableLock(table, .accessShare, isGranted: true)
-        if !state.entries.contains(where: { $0.lock == lock }) {
-          state.entries.append(Entry(lock: lock, isOfQuery: true))
-        }
-      }
+      for table in tables { state.add(TableLock(table, .accessShare, isGranted: true), from: origin) }
     }
   }
 

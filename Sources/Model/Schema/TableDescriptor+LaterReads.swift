@@ -70,7 +70,8 @@ struct ReadLimits: Sendable {
 
   /// - Parameter time: of the commit of the change. All rows that were written under the new version are at least as new.
   mutating func note(from old: TableDescriptor, to new: TableDescriptor, at time: HybridTime) {
-    if old.version == new.version || old.readsAlike(in: new) { return }
+    // A read that locks gets the newest rows, for which its role may have no privilege any more.
+    if old.version == new.version || old.readsAlike(in: new) && old.storedAccess == new.storedAccess { return }
     limits.append((old.version, old.keepsRows(in: new) ? time : .zero))
     if limits.count > Self.countMax { firstVersion = limits.removeFirst().version + 1 }
   }

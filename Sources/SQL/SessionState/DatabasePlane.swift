@@ -195,10 +195,12 @@ package final class DatabasePlane: DataPlane {
   package func mind(_ locks: SessionLocks) { outer.mind(locks) }
 
   package func awaitLocks(
-    on tables: [TableID], before session: SessionLocks, in transaction: TransactionID?, options: TransactionOptions,
+    on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks,
+    in transaction: TransactionID?, options: TransactionOptions,
     deadline: Deadline?
   ) async throws(SQLError) {
-    try await outer.awaitLocks(on: tables, before: session, in: transaction, options: options, deadline: deadline)
+    try await outer.awaitLocks(
+      on: tables, upTo: origin, before: session, in: transaction, options: options, deadline: deadline)
   }
 
   package func relationSizes() async -> [TableID: UInt64] { await outer.relationSizes() }

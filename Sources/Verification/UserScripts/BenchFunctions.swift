@@ -113,7 +113,7 @@ enum BenchFunctions {
       let place =
         switch name {
         case "random_exponential": count * -log(exp(-parameter) + (1 - exp(-parameter)) * u) / parameter
-        case "random_gaussian": count * ((-2 * log(u)).squareRoot() * sin(2 * .pi * v) + parameter) / (2 * parameter)
+        case "random_gaussian": count * ((-2 * log(u)).squareRoot() * sin(2 * .pi * v) / parameter + 1) / 2
         default: zipfianRank(u, v, exponent: parameter) - 1
         }
       if place >= 0, place < count, let offset = Int64(exactly: place.rounded(.down)), offset <= span {

@@ -28,8 +28,14 @@ final class History: Sendable {
     }
   }
 
-  /// A statement on one line.
-  static func line(of sql: String) -> String { sql.split(whereSeparator: \.isWhitespace).joined(separator: " ") }
+  /// A statement on one line. A line that may have a comment keeps its end, or the rest would read as a part of the comment.
+  static func line(of sql: String) -> String {
+    let lines = sql.split(whereSeparator: \.isNewline).map {
+      $0.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+    }
+    .filter { !$0.isEmpty }
+    return lines.dropLast().map { $0 + ($0.contains("--") ? "\n            " : " ") }.joined() + (lines.last ?? "")
+  }
 
   static func text(of result: QueryAnswer.Result) -> String {
     if result.columns.isEmpty { return result.tag }

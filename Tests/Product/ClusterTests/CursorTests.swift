@@ -140,7 +140,8 @@ extension ClusterTests {
       "DROP INDEX by_k", "ALTER TABLE t DROP CONSTRAINT positive",
       "ALTER TABLE t DROP v, DROP mood", "ALTER TABLE plain DROP v, DROP more, DROP mood",
       "ALTER TABLE plain RENAME k TO other",
-      "ALTER TABLE t RENAME TO renamed", "INSERT INTO plain VALUES (9001, 9001)", "COMMIT", "DROP INDEX CONCURRENTLY plain_k",
+      "ALTER TABLE t RENAME TO renamed", "INSERT INTO plain VALUES (9001, 9001)", "COMMIT",
+      "DROP INDEX CONCURRENTLY plain_k",
     ] { try writer.execute(change) }
     for (number, query) in queries.enumerated() {
       let rows = try reader.execute("FETCH ALL FROM c\(number)").rows

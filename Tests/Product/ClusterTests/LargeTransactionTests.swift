@@ -67,7 +67,7 @@ struct LargeTransactionTests {
     try Self.fill(by: PostgresConnection(cluster.targets[0]))
     let (victim, gateway) = try Self.leaderAndAnother(in: cluster)
     let writer = try PostgresConnection(cluster.targets[gateway - 1])
-    try writer.execute("BEGIN")
+    try writer.execute("BEGIN; SET LOCAL apus.replay = off")
     #expect(try writer.execute("UPDATE large SET n = n + 1").affectedRows == Self.rows)
     try cluster.node(victim, "kill")
     let lost = #expect(throws: PostgresError.self) { try writer.execute("COMMIT") }

@@ -138,6 +138,7 @@ import Values
   @Test("A commit that fails at Sync is the client's to hear, and leaves no transaction")
   func failedCommit() async throws {
     let test = try await filled()
+    _ = await test.transcript("SET apus.replay = off")
     test.plane.fail(.commit)
     await #expect(throws: SQLError.self) {
       try await pipeline(test.session, ["DELETE FROM t WHERE id = 2", "DELETE FROM t WHERE id = 3"])
@@ -245,7 +246,7 @@ import Values
     #expect(await test.transcript("SELECT count(*) FROM t") == "count:bigint\n9\nSELECT 1")
     // A commit that failed behind rows that were sent.
     test.plane.fail(.commit)
-    #expect(await test.transcript("SELECT n FROM t WHERE id = 1 FOR UPDATE").hasSuffix("the test says so"))
+    #expect(await test.transcript("SELECT n FROM t WHERE id = 1 FOR UPDATE").contains("the test says so"))
   }
 
   // MARK: Locks

@@ -81,6 +81,7 @@ struct TransactionReplayTests {
     arguments: [
       "SELECT eggs FROM nests WHERE id = 1 FOR UPDATE", "UPDATE nests SET eggs = 5 WHERE id = 1 AND eggs = 0",
       "DO $$ BEGIN RAISE NOTICE '%', lay(1); END $$", "SELECT lay(2); COPY nests TO STDOUT",
+      "DO $$ BEGIN PERFORM pg_advisory_xact_lock(lay(1)); END $$",
     ])
   func changedAnswer(sql: String) throws {
     try client.run("BEGIN; SAVEPOINT s; \(sql)")
@@ -153,6 +154,71 @@ struct TransactionReplayTests {
     #expect(replayCount == 1)
   }
 
+  /// Runs a statement by the extended protocol, and sends no Sync.
+  private func execute(_ sql: String, with texts: [String] = []) throws {
+    try cluster.run(on: gateway) { [session = client.session] _ in
+      try await session.parse(name: "", sql: sql, parameterTypes: [])
+      try await session.bind(
+        portal: "", statement: "", parameters: texts.map { Array($0.utf8) }, parameterFormats: [], resultFormats: [])
+      _ = try await session.execute(portal: "", maxRows: 0, syncFollows: false, sink: RowSink())
+    }
+  }
+
+  private func failureOfSync() -> SQLError? {
+    #expect(throws: SQLError.self) {
+      try cluster.run(on: gateway) { [session = client.session] _ in try await session.sync() }
+    }
+  }
+
+  @Test("lets no procedure commit in the second run")
+  func procedure() throws {
+    try execute("DO $$ BEGIN IF lay(1) > 1 THEN COMMIT; END IF; END $$")
+    killLeader()
+    try other.run("SELECT lay(1)")
+    #expect(failureOfSync()?.state == .serializationFailure)
+    #expect(try eggs() == "1 0 0 0")
+  }
+
+  @Test("does not store the id that a new table had in the first run")
+  func objectID() throws {
+    try client.run("BEGIN; CREATE TABLE names (name regclass); SELECT lay(1)")
+    try execute("INSERT INTO names VALUES ($1)", with: ["names"])
+    killLeader()
+    #expect(failure(of: "COMMIT")?.state == .serializationFailure)
+  }
+
+  @Test("goes on with a cursor that an Execute has read, or that the failed call has closed")
+  func cursors() throws {
+    try client.run(
+      """
+      BEGIN; DECLARE c CURSOR WITH HOLD FOR SELECT id FROM nests ORDER BY id; DECLARE d CURSOR FOR SELECT 1; SELECT lay(1)
+      """)
+    try cluster.run(on: gateway) { [session = client.session] _ in
+      _ = try await session.execute(portal: "c", maxRows: 2, syncFollows: false, sink: RowSink())
+    }
+    killLeader()
+    try client.run("DO $$ BEGIN EXECUTE 'CLOSE d'; PERFORM lay(2); END $$; COMMIT")
+    #expect(try client.run("FETCH ALL c") == "3 4")
+  }
+
+  @Test(
+    "does not repeat a call that has sent a notice or prepared a statement",
+    arguments: [("RAISE NOTICE 'once'", ReplayOutcome.partialResult), ("PREPARE p AS SELECT 1", .sideEffect)])
+  func failedCall(command: String, outcome: ReplayOutcome) throws {
+    try client.run("BEGIN; SELECT lay(1)")
+    killLeader()
+    let error = failure(of: "DO $$ BEGIN \(command); PERFORM lay(2); END $$")
+    #expect(error?.detail?.contains(try #require(outcome.reason)) == true)
+  }
+
+  @Test("loses the cursors that its failed commit was to hold")
+  func heldCursor() throws {
+    try client.run("BEGIN; SET LOCAL apus.replay = off; SELECT lay(1); DECLARE c CURSOR WITH HOLD FOR SELECT 1")
+    killLeader()
+    #expect(failure(of: "COMMIT")?.state == .serializationFailure)
+    #expect(failure(of: "FETCH c")?.state.code == "34000")
+  }
+
   @Test("is replayed from the start of its chain")
   func chained() throws {
     try client.run("BEGIN; SELECT lay(1); COMMIT AND CHAIN; SELECT lay(2)")
@@ -170,6 +236,10 @@ struct TransactionReplayTests {
       ("BEGIN; COPY nests FROM STDIN", .sideEffect),
       ("BEGIN; PREPARE p AS SELECT 1; EXECUTE p; DEALLOCATE p", .sideEffect),
       ("BEGIN; DECLARE c CURSOR WITH HOLD FOR TABLE nests; COMMIT; BEGIN; FETCH c", .sideEffect),
+      (
+        "BEGIN; DO $$ BEGIN ALTER SEQUENCE visits_id_seq RESTART; PERFORM nextval('visits_id_seq'); END $$", .sideEffect
+      ),
+      ("BEGIN; CREATE TYPE bird AS ENUM ('swift'); PREPARE p (bird) AS SELECT $1", .sideEffect),
       ("BEGIN; SELECT length('\(String(repeating: "a", count: 3 << 20))')", .tooLarge),
     ].map { (Script($0), $1) })
   func refusals(start: Script, outcome: ReplayOutcome) throws {

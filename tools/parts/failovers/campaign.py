@@ -166,7 +166,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="faults failovers", description=__doc__)
     parser.add_argument("--rounds", type=int, default=20, help="kills and pauses (default 20)")
     parser.add_argument("--seed", type=int, default=int(time.time()), help="chooses between them (default: the time)")
-    parser.add_argument("--sql-port", type=int, default=27_200, help="of node 1 (default 27200)")
+    parser.add_argument("--sql-port", type=int, default=6_200, help="of node 1 (default 6200)")
     options = parser.parse_args()
     print(f"seed {options.seed}", flush=True)
     run(servers.ROOT / "tools/install-dependencies", "postgresql-15")

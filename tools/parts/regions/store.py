@@ -229,7 +229,7 @@ def run(cluster: Cluster, links: Links) -> None:
 def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("interrupted"))
     parser = argparse.ArgumentParser(prog="faults django", description=__doc__)
-    parser.add_argument("--sql-port", type=int, default=27_100, help="of node 1 (default 27100)")
+    parser.add_argument("--sql-port", type=int, default=6_100, help="of node 1 (default 6100)")
     port = parser.parse_args().sql_port
     links = Links(port, sum(map(len, NODES.values())))
     directory = Path(tempfile.mkdtemp(prefix="apus-django-"))

@@ -31,6 +31,8 @@ final class Recording {
     let abandoned: [UInt64]
     let time: Int64
     let isAlone: Bool
+    /// Whether it has made or removed a prepared statement, which no rollback undoes.
+    var changesPrepared = false
   }
 
   enum Ending: Equatable {
@@ -69,6 +71,8 @@ final class Recording {
   var isReplaying = false
   /// Whether `EXECUTE` has named a prepared statement, which a replay would look up again.
   var namesPreparedStatement = false
+  /// Whether a statement has changed a definition. A replay gives new objects other ids.
+  var hasDefined = false
   private var byteCount = 0
   private let memory: MemoryShare
 
@@ -97,6 +101,7 @@ final class Recording {
         catalog: session.dataPlane.catalog, nextPortalNumber: session.portals.nextNumber,
         seededRandom: session.seededRandom))
     namesPreparedStatement = false
+    hasDefined = false
     _ = sink.take()
     session.portals.hasUsedHeld = false
     session.sequenceValues.mark()
@@ -127,6 +132,9 @@ final class Recording {
   /// A prepared statement is removed.
   func noteRemoval() { if namesPreparedStatement, !isReplaying { stop(.sideEffect) } }
 
+  /// The running call is about to make or remove one.
+  func noteChangeOfPrepared() { running?.changesPrepared = true }
+
   // MARK: Statements
 
   /// - Parameter execute: nil for a statement of a simple query.
@@ -150,7 +158,8 @@ final class Recording {
     running = Call(
       statement: portal.statement, parameters: portal.parameters, sentText: portal.sentText,
       execute: execute.map { ($0.name, $0.rowsMax, portal.columns) }, portalNumber: portal.number,
-      nextPortalNumber: session.portals.nextNumber, continues: portal.isStarted, abandoned: abandoned,
+      nextPortalNumber: session.portals.nextNumber, continues: portal.isStarted || portal.rows != nil,
+      abandoned: abandoned,
       time: session.statementTime,
       isAlone: session.place.isAlone)
     sink.client = client
@@ -171,6 +180,12 @@ final class Recording {
     // A statement that is the last of its implicit transaction may have committed by itself.
     if transaction.phase == .implicit, transaction.data == nil, session.place.isLast { return end() }
     if let data = transaction.data, data.options.isolation > .readCommitted { return stop(.isolation) }
+    // A replay skips such a statement, which may have moved a cursor that outlives its savepoint.
+    if ending.dependsOnTiming, let number = transaction.savepoints.last?.session.portalNumber,
+      session.portals.contains(where: { $0.number < number && $0.rows != nil && !($0.isStarted && $0.isAtEnd) })
+    {
+      return stop(.sideEffect)
+    }
     let call = running.take()
     // `COMMIT AND CHAIN` has begun this recording.
     if call == nil, case .succeeded = ending { return }
@@ -179,6 +194,22 @@ final class Recording {
       return stop(.tooLarge)
     }
     steps.append(Step(call: call, shown: shown, ending: ending, drawCount: draws.count))
+  }
+
+  /// The running call has failed. Stops where it cannot run again, or where the client holds ids that a replay would change.
+  func admitReplay(in session: isolated SQLSession) {
+    guard isFit(session), let start else { return }
+    if sink.take().hasBegun { stop(.partialResult) }
+    if running?.changesPrepared == true { stop(.sideEffect) }
+    guard hasDefined else { return }
+    let calls = (steps.map(\.call) + [running]).compactMap(\.self)
+    let portals = session.portals.all.map(\.portal)
+    let parameters = calls.flatMap(\.parameters) + portals.flatMap(\.parameters)
+    let statements = calls.map(\.statement) + portals.map(\.statement) + session.prepared.all
+    let types = statements.compactMap(\.plan).flatMap { $0.parameterTypes.prefix($0.userParameterCount) }
+    if parameters.contains(where: \.holdsObjectID) || types.contains(where: { $0.oid > start.catalog.drawn.table }) {
+      stop(.sideEffect)
+    }
   }
 
   /// Whether a replay follows this error, or the reason why there is none.
@@ -199,6 +230,25 @@ extension Recording.Call {
   fileprivate var byteCount: Int {
     (parameters.isEmpty ? 0 : parameters.sizeEstimate) + (sentText?.utf8.count ?? 0)
       + (statement.callCount > 1 ? 0 : 8 * statement.statement.text.utf8.count + 1_000)
+  }
+}
+
+extension Recording.Ending {
+  /// Whether it is a timeout, a conflict or a shortage, which a second run need not meet. A savepoint has undone such a statement.
+  var dependsOnTiming: Bool {
+    guard case .failed(let error) = self, !error.isRaised else { return false }
+    return ["40", "53", "57", "55P03"].contains(where: error.state.code.hasPrefix)
+  }
+}
+
+extension Datum {
+  fileprivate var holdsObjectID: Bool {
+    switch self {
+    case .oid: true
+    case .array(let array): array.elements.contains(where: \.holdsObjectID)
+    case .record(let record): record.values.contains(where: \.holdsObjectID)
+    default: false
+    }
   }
 }
 

@@ -6,7 +6,7 @@ import Values
 /// What a statement has sent to its client.
 struct ShownResult {
   fileprivate(set) var columns: [ResultColumn]?
-  /// Of its rows, its notices and the data of `COPY`.
+  /// Of its rows, its notices, the data of `COPY`, and its advisory locks.
   fileprivate(set) var digest = RunningDigest()
   /// Whether the client has got something that it cannot get twice.
   fileprivate(set) var hasBegun = false
@@ -31,6 +31,12 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
 
   /// What has been sent since the last call.
   func take() -> ShownResult { exchange(&shown, with: ShownResult()) }
+
+  /// Other sessions see an advisory lock, so a replay has to take the same ones at the same places.
+  func note(lock keys: [Datum], result: Datum) {
+    for value in keys + [result] { scratch.write(value) }
+    digestScratch()
+  }
 
   private func digestScratch() {
     shown.digest.add(scratch.bytes)
@@ -60,6 +66,7 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
   func drain() async throws(SQLError) { try await client?.drain() }
 
   func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError) {
+    shown.hasBegun = true
     scratch.write(notice)
     digestScratch()
     try await client?.notice(notice, severity: severity)

@@ -29,6 +29,8 @@ struct Replay {
   /// The session as the error has left it.
   private let lost: SessionTransaction
   private let portals: [(name: String, portal: Portal)]
+  /// The numbers of the portals that the failed call has closed.
+  private let closed: [UInt64]
   private let nextPortalNumber: UInt64
   private let settings: Settings
   private let reported: ReportedSettings
@@ -57,7 +59,7 @@ struct Replay {
         guard error.cause == .lostLocks else { throw error }
         recording.stop(.isolation)
       }
-      if recording.isFit(session), recording.sink.take().hasBegun { recording.stop(.partialResult) }
+      recording.admitReplay(in: session)
       if attemptsLeft == 0 { recording.stop(.interrupted) }
       guard let replay = Replay(of: session, after: error) else {
         throw report(recording.obstacle ?? .sideEffect, of: error, statementCount: 0, session)
@@ -96,6 +98,7 @@ struct Replay {
     draws = recording.draws.all
     lost = transaction
     portals = session.portals.all
+    closed = recording.running == nil ? [] : session.portals.takeAbandoned()
     nextPortalNumber = recording.running?.nextPortalNumber ?? session.portals.nextNumber
     settings = session.settings
     reported = session.reported
@@ -152,10 +155,12 @@ struct Replay {
       let own = draws[firstDraw..<step.drawCount]
       firstDraw = step.drawCount
       guard let call = step.call, !step.ending.dependsOnTiming else {
+        for draw in own { if case .sequence(let id) = draw.source { session.sequenceValues.took(draw.value, of: id) } }
         await session.fail()
         continue
       }
-      session.recording.draws.repeat(own.filter { isStillOwn($0, session) }[...])
+      let repeated = own.filter { isStillOwn($0, session) }
+      session.recording.draws.repeat(repeated[...])
       let ending = await run(call, session, activate)
       let shown = session.recording.sink.take()
       if case .failed(let error) = ending, ending != step.ending, ending.dependsOnTiming || error.callsForReplay {
@@ -164,6 +169,8 @@ struct Replay {
       guard ending == step.ending, shown.hasColumns(of: step.shown), session.recording.isFit(session),
         shown.digest == step.shown.digest || !Rule.replaysCompareDigests.holds
       else { return .changedAnswer }
+      // The step itself has restarted a sequence, whose new counter knows nothing of the repeated values.
+      guard repeated.allSatisfy({ isStillOwn($0, session) }) else { return .sideEffect }
       if case .failed = ending { await session.fail() }
     }
     return session.recording.isFit(session) ? .replayed : .changedAnswer
@@ -219,7 +226,7 @@ struct Replay {
     recording.draws.begin(after: draws.prefix(steps.last?.drawCount ?? 0))
     session.transaction?.takeLockCounts(ofSavepointsOf: lost, withTables: keepsTableLocks)
     session.portals.nextNumber = nextPortalNumber
-    let open = Set(portals.map(\.portal.number))
+    let open = Set(portals.map(\.portal.number) + closed)
     session.portals.closeAll { open.contains($0.number) }
     for (name, portal) in portals where !portal.isStarted && portal.rows == nil {
       session.portals.restore(portal, as: name)
@@ -239,13 +246,5 @@ struct Replay {
     session.transaction = lost
     session.settings.restore(settings)
     session.portals.nextNumber = max(session.portals.nextNumber, nextPortalNumber)
-  }
-}
-
-extension Recording.Ending {
-  /// Whether it is a timeout, a conflict or a shortage, which a second run need not meet. A savepoint has undone such a statement.
-  fileprivate var dependsOnTiming: Bool {
-    guard case .failed(let error) = self, !error.isRaised else { return false }
-    return ["40", "53", "57", "55P03"].contains(where: error.state.code.hasPrefix)
   }
 }

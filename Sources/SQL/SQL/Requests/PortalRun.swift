@@ -123,7 +123,7 @@ final class PortalRun {
       if portal.isAtEnd, !owesColumns { return complete(rows, session) }
       guard let batch = portal.takeListed(rowsMax - takenCount) else {
         // A query that has sent rows cannot run again, so it needs its tables also outside of a block.
-        if takenCount >= Self.unlockedRowsMax { session.lockTables(readBy: portal.statement) }
+        if takenCount >= Self.unlockedRowsMax, portal.hold != .held { session.lockTables(readBy: portal.statement) }
         return Wait { () throws(SQLError) in
           let hasMore = self.accept(try await self.portal.take(self.rowsMax - self.takenCount) ?? [])
           return hasMore ? try self.send(rows, session) : self.complete(rows, session)

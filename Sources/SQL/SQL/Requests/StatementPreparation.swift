@@ -100,6 +100,7 @@ extension SQLSession {
     }
     try requireRoom(for: "The prepared statement", statement.sizeEstimate)
     statement.isPrepared = true
+    if !name.isEmpty { statement.isNamed = true }
     statement.preparedAt = statementTime
     prepared[name] = statement
   }

@@ -106,9 +106,10 @@ extension SQLSession {
     return try await frame?.keeper?.finish() ?? .memory([])
   }
 
-  /// Whether the `CALL` or `DO` that is starting may commit and roll back.
+  /// Whether the `CALL` or `DO` that is starting may commit and roll back. One that is replayed did neither the first time.
   private var allowsTransactionEnd: Bool {
-    routines.frames.isEmpty ? transaction?.phase == .implicit && place.isAlone : routines.allowsTransactionEnd
+    if recording.isReplaying { return false }
+    return routines.frames.isEmpty ? transaction?.phase == .implicit && place.isAlone : routines.allowsTransactionEnd
   }
 
   /// - Returns: the frame with its results; nil where a strict function does not run.
@@ -174,7 +175,7 @@ extension SQLSession {
       try await commitTransaction()?.finish()
       return
     }
-    try await portals.hold()
+    _ = try await portals.hold()
     await rollBackTransaction()
   }
 }

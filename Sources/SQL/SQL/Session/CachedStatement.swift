@@ -21,6 +21,7 @@ final class CachedStatement {
   /// Set where it stands for many texts. It is never planned anew.
   private(set) var lifted: LiftedPlan?
   private(set) lazy var normalized = NormalizedStatement(statement.text)
+  private(set) lazy var hasAsterisk = statement.text.utf8.contains(UInt8(ascii: "*"))
   private(set) var plan: BoundStatement?
   /// How long it took to bind it.
   private(set) var bindingNanoseconds: UInt64 = 0
@@ -39,6 +40,8 @@ final class CachedStatement {
   var arguments: RoutineVariables?
   /// Whether a client has prepared it, and relies on the columns that it was told of.
   var isPrepared = false
+  /// Whether the client has given it a name, to run it again.
+  var isNamed = false
   /// When that was, in microseconds since 2000, and whether it was by PREPARE.
   var preparedAt: Int64 = 0
   var isOfSQL = false

@@ -13,6 +13,8 @@ struct PreparedStatements {
 
   var count: Int { statements.count }
 
+  var all: [CachedStatement] { Array(statements.values) }
+
   /// Those that have a name, in its order.
   var named: [(name: String, statement: CachedStatement)] {
     statements.filter { !$0.key.isEmpty }.map { ($0.key, $0.value) }.sorted {

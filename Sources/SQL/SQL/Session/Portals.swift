@@ -12,7 +12,7 @@ final class Portals {
   var nextNumber: UInt64 = 1
   /// Set when a statement names a cursor of an earlier transaction, which no rollback moves back.
   var hasUsedHeld = false
-  /// The numbers of those that were closed with rows left.
+  /// The numbers of those that were closed while they could still be fetched from.
   private var abandoned: [UInt64] = []
   private let countMax: Int
 
@@ -64,7 +64,7 @@ final class Portals {
   @discardableResult
   func close(_ name: String) -> Portal? {
     guard let portal = name.isEmpty ? unnamed.take() : used(named.removeValue(forKey: name)) else { return nil }
-    if portal.rows != nil, !portal.isAtEnd, !portal.isDone { abandoned.append(portal.number) }
+    if portal.rows != nil, !portal.isAtEnd || !portal.isStarted, !portal.isDone { abandoned.append(portal.number) }
     return portal
   }
 
@@ -80,11 +80,12 @@ final class Portals {
   var wantToBeHeld: Bool { contains { $0.hold == .wanted } }
 
   /// Before a commit: cursors that outlive it get all of their rows.
-  func hold() async throws(SQLError) {
-    for (_, portal) in all where portal.hold == .wanted {
-      try await portal.rows?.keepAll()
-      portal.hold = .held
-    }
+  /// - Returns: these cursors.
+  func hold() async throws(SQLError) -> [Portal] {
+    let wanted = all.map(\.portal).filter { $0.hold == .wanted }
+    for portal in wanted { try await portal.rows?.keepAll() }
+    for portal in wanted { portal.hold = .held }
+    return wanted
   }
 
   /// At the end of a transaction, or a rollback to a savepoint.

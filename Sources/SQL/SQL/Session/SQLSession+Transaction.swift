@@ -38,14 +38,15 @@ extension SQLSession {
 
   /// - Returns: when the data plane's commit began; nil where there was none.
   private func commitData(of ending: SessionTransaction) async throws(SQLError) -> UInt64? {
+    var held: [Portal] = []
     do throws(SQLError) {
       if ending.hasDeferredEvents { try await runDeferredAtCommit() }
-      if portals.wantToBeHeld { try await portals.hold() }
+      if portals.wantToBeHeld { held = try await portals.hold() }
       if commitGuard != nil, !ending.channels.isEmpty { try beginData() }
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
       if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }
     } catch {
-      await failCommit(with: error)
+      await failCommit(with: error, closing: held)
       throw error
     }
     guard let data = ending.data else { return nil }
@@ -55,14 +56,15 @@ extension SQLSession {
     } catch {
       // Where it may have committed, there is nothing left to roll back.
       if error.state == .statementCompletionUnknown { transaction?.takeData() }
-      await failCommit(with: error)
+      await failCommit(with: error, closing: held)
       throw error
     }
     return began
   }
 
   /// Where a replay may follow, the session keeps the transaction with its advisory locks until the client gets the error.
-  private func failCommit(with error: SQLError) async {
+  private func failCommit(with error: SQLError, closing held: [Portal]) async {
+    for portal in held { portal.hold = .wanted }
     if routines.frames.isEmpty, recording.expects(error) {
       transaction?.failCommit()
     } else {

@@ -18,6 +18,7 @@ extension SQLSession {
     activity.tableLocks.mode = syntax.lockMode
     defer { activity.tableLocks.mode = outerMode }
     if syntax.outlastsRollback(inBlock: transaction?.phase == .block) { recording.stop(.sideEffect) }
+    if syntax.changesSchema { recording.hasDefined = true }
     try await TableLocks.awaitReaders(before: syntax, in: self)
     switch syntax {
     case .createTableAs(let create) where create.prepared != nil:
@@ -49,6 +50,7 @@ extension SQLSession {
     case .prepare(let name, let types, let inner):
       // No rollback undoes these two commands, so a replay skips them.
       if recording.isReplaying { return .command(tag: "PREPARE") }
+      recording.noteChangeOfPrepared()
       try await PreparedCommands(execution, sink: sink).prepare(name, types: types, inner, in: self)
       return .command(tag: "PREPARE")
     case .execute(let name, let arguments):
@@ -57,6 +59,7 @@ extension SQLSession {
       return try await PreparedCommands(execution, sink: sink).execute(name, arguments, explaining: options, in: self)
     case .deallocate(let name):
       if recording.isReplaying { return .command(tag: name == nil ? "DEALLOCATE ALL" : "DEALLOCATE") }
+      recording.noteChangeOfPrepared()
       recording.noteRemoval()
       defer { giveBackMemory() }
       guard let name else {

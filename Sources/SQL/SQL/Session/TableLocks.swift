@@ -13,29 +13,41 @@ enum TableLocks {
   static func awaitReaders(before syntax: StatementSyntax, in session: isolated SQLSession) async throws(SQLError) {
     guard syntax.changesSchema else { return }
     let locks = session.shownLocks()
+    var awaited = SessionLocks.Origin.query
     // In a transaction, later statements could no longer wait: the readers may wait for it by then.
     if case .alterTable(_, _, let alterations, _) = syntax, session.isAlone, alterations.allSatisfy(\.sparesReaders) {
-      return
+      guard alterations.contains(where: { if case .addColumn = $0 { true } else { false } }) else { return }
+      awaited = .preparedQuery
     }
     let relations = syntax.relationsTakenFromReaders
     // A step of a definition may hold tables already for which later readers wait.
     if relations.isEmpty || session.place.isPart { return }
     let context = session.bindingContext()
-    let held = locks.explicit.filter { $0.mode == .accessExclusive }.map(\.table)
+    let held = locks.locks(upTo: .command).filter { $0.mode == .accessExclusive }.map(\.table)
     // The statement itself refuses a role without the right.
     let objects = relations.compactMap(context.object).filter {
       session.rights.owns($0) || session.rights.has(.truncate, on: $0) || session.rights.has(.update, on: $0)
     }
-    let tables = objects.map { $0.partition?.table ?? $0.id }.filter {
+    var tables = objects.map { $0.partition?.table ?? $0.id }
+    if case .truncate(_, true, _) = syntax {
+      var next = 0
+      while next < tables.count {
+        tables += session.catalog.referencing(tables[next]).map(\.id).filter { !tables.contains($0) }
+        next += 1
+      }
+    }
+    tables = tables.filter {
       session.dataPlane.catalog.tables[$0]?.isTemporary == false && !held.contains($0)
     }
     var isNoWait = false
     if case .lockTables(_, _, true) = syntax { isNoWait = true }
-    try await awaitLocks(on: tables, isNoWait: isNoWait, in: session)
+    try await awaitLocks(on: tables, upTo: awaited, isNoWait: isNoWait, in: session)
   }
 
   /// Waits for the locks that cross the mode of the running statement.
-  static func awaitLocks(on tables: [TableID], isNoWait: Bool, in session: isolated SQLSession) async throws(SQLError) {
+  static func awaitLocks(
+    on tables: [TableID], upTo origin: SessionLocks.Origin = .query, isNoWait: Bool, in session: isolated SQLSession
+  ) async throws(SQLError) {
     guard let first = tables.first else { return }
     let timeout = isNoWait ? 1 : UInt64(session.settings.lockTimeoutMilliseconds)
     let data = session.transaction?.data
@@ -47,7 +59,7 @@ enum TableLocks {
     }
     do throws(SQLError) {
       try await session.dataPlane.awaitLocks(
-        on: tables, before: session.shownLocks(), in: data?.id,
+        on: tables, upTo: origin, before: session.shownLocks(), in: data?.id,
         options: TransactionOptions(lockTimeoutMilliseconds: timeout, processID: session.facts.processID),
         deadline: session.statementDeadline())
     } catch  where isNoWait && error.state == .lockNotAvailable {
@@ -70,18 +82,20 @@ extension SQLSession {
     return activity.tableLocks
   }
 
-  func lockTables(readBy statement: CachedStatement) { lock(reading: statement.readTables) }
+  func lockTables(readBy statement: CachedStatement) {
+    lock(reading: statement.readTables, from: statement.isNamed && statement.hasAsterisk ? .preparedQuery : .query)
+  }
 
   /// A read of the past needs no lock, and a stand-in's transaction goes on elsewhere.
-  func lock(reading tables: [TableID]) {
-    if !tables.isEmpty, standIn == nil, readTime == nil { shownLocks().add(reading: tables) }
+  func lock(reading tables: [TableID], from origin: SessionLocks.Origin = .query) {
+    if !tables.isEmpty, standIn == nil, readTime == nil { shownLocks().add(reading: tables, from: origin) }
   }
 }
 
 extension BoundStatement {
   /// The tables that it reads without locking or changing their rows. The transaction knows the others.
   var readTables: [TableID] {
-    if case .select(let query) = body, query.innermostLocking != nil { return [] }
+    if case .select(let query) = body, query.innermostLocking != nil, tables.count == 1 { return [] }
     return Set(tables.map(\.id)).subtracting(parts.compactMap { $0.changedTable?.id }).sorted()
   }
 }
@@ -100,7 +114,7 @@ extension StatementSyntax {
 }
 
 extension AlterationSyntax {
-  /// Whether each statement that works without it works with it, too.
+  /// Whether a statement that names its columns works with it as it does without it.
   fileprivate var sparesReaders: Bool {
     switch self {
     case .addColumn(let column, _): column.isOptional

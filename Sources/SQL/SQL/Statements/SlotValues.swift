@@ -157,7 +157,9 @@ struct SlotValues {
       return .int8(value)
     case .advisory(let call, let arguments):
       let keys = try await self.values(of: arguments)
-      return try await session.advisory(call, keys, sink: sink)
+      let result = try await session.advisory(call, keys, sink: sink)
+      session.recording.sink.note(lock: keys, result: result)
+      return result
     case .setValue(let name, let value, let isCalled):
       guard let name = try await text(name), case .int8(let value) = try await evaluate(value) else {
         return .null

@@ -205,12 +205,12 @@ final class EventRunner {
       guard let index = table.index(relation: queued.relation) else { return }
       try await RowStore(table, keyValues).settle(changes.compactMap(\.new), in: index)
     case .referring(let queued):
-      guard let key = table.foreignKeys.first(where: { $0.name == queued.name }) else { return }
+      guard let key = table.foreignKey(queued, of: written) else { return }
       let rows = changes.compactMap(\.new)
       try await ForeignKeyChecks(key, of: table, keyValues).requireReferenced(by: rows)
       if gathers(table, by: key) { try await RowGathering(executor).gather(rows, of: table, by: key) }
     case .referenced(let queued, let former):
-      guard let child = catalog.tables[former.id], let key = child.foreignKeys.first(where: { $0.name == queued.name }),
+      guard let child = catalog.tables[former.id], let key = child.foreignKey(queued, of: former),
         let (kind, isOnDelete) = group.action
       else { return }
       if gathers(child, by: key) {
@@ -232,6 +232,16 @@ final class EventRunner {
 }
 
 extension TableDescriptor {
+  /// A key of another version of the table, which may have another name by now.
+  fileprivate func foreignKey(_ key: ForeignKey, of former: TableDescriptor) -> ForeignKey? {
+    if version != former.version, let id = former.partIDs[.constraint(key.name)],
+      let same = foreignKeys.first(where: { partIDs[.constraint($0.name)] == id })
+    {
+      return same
+    }
+    return foreignKeys.first { $0.name == key.name }
+  }
+
   /// Changes that were made under another version of the table, with the columns of this one.
   fileprivate func changes(_ changes: [RowChange], of former: TableDescriptor) -> [RowChange] {
     if version == former.version { return changes }
