@@ -159,7 +159,8 @@ struct TransactionReplayTests {
     try cluster.run(on: gateway) { [session = client.session] _ in
       try await session.parse(name: "", sql: sql, parameterTypes: [])
       try await session.bind(
-        portal: "", statement: "", parameters: texts.map { Array($0.utf8) }, parameterFormats: [], resultFormats: [])
+        portal: "", statement: "", parameters: texts.map { ArraySlice($0.utf8) }, parameterFormats: [],
+        resultFormats: [])
       _ = try await session.execute(portal: "", maxRows: 0, syncFollows: false, sink: RowSink())
     }
   }
