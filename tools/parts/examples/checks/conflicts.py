@@ -89,6 +89,14 @@ def new_primary_key(scene: Scene) -> None:
         a: UPDATE t SET v = 2 -- 40001""")
 
 
+def emptied_table(scene: Scene) -> None:
+    scene.play(f"""a: CREATE TABLE t (k int); INSERT INTO t VALUES (1)
+        {SNAPSHOT}
+        b: TRUNCATE t
+        a: SELECT 1 / count(*) FROM t
+        a: INSERT INTO t VALUES (2) -- 40001""")
+
+
 def rebuilt_vector_index(scene: Scene) -> None:
     """REINDEX replaces an index as an automatic rebuild does."""
     scene.play(f"""a: CREATE TABLE t (v public.vector(1)); INSERT INTO t VALUES ('[1]')
