@@ -312,7 +312,7 @@ let modules: [Target] = [
     [
       "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
       "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "SessionState", "Tablet", "Traces",
-      "Transactions", "Transport", "Values", nio, nioPosix, deque,
+      "Transactions", "Transport", "Values", nio, nioPosix, deque, heap,
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module(

@@ -95,6 +95,24 @@ package final class RedisFront: Sendable {
     return all
   }
 
+  /// Runs a command in database 0 for a new client with `CLIENT TRACKING`, which stays for as long as the node runs.
+  /// - Parameter invalidate: gets nil for all keys. It is called behind `cache`.
+  package func track(
+    _ command: [String], cache: (RedisReply) -> Void, invalidate: @escaping @Sendable ([String]?) -> Void
+  ) async throws {
+    guard services.plane.catalog.hasRedisVersion14 else { return cache(CommandError.needsVersion14.reply) }
+    var caller = Caller.superuser
+    caller.cache = ClientCache(TrackingOptions(), on: dispatchers[0].loop, services) { _ in
+      true
+    } invalidate: {
+      invalidate($0?.map(\.text))
+    }
+    let outcome = await dispatchers[0].run([Request([try Call(command, in: 0)], scope: .all)], as: caller)
+    cache(outcome.replies[0])
+    caller.cache?.settle()
+    await services.announce(outcome)
+  }
+
   /// `WATCH` in database 0.
   /// - Returns: the key's version; nil after an error.
   package func watch(_ key: String) async -> Int? {

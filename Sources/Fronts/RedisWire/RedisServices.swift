@@ -24,6 +24,10 @@ final class RedisServices: Sendable {
   let define: @Sendable (String) async throws -> Void
   let isSimulated: Bool
   let blocked: BlockedClients
+  /// By database.
+  let followers: [KeyFollower]
+  /// Numbers the caches of clients.
+  let cacheCount = Atomic(0)
   let scripts: ScriptCache
   let scriptThreads: ScriptThreads
   /// As this node has last read them.
@@ -38,12 +42,16 @@ final class RedisServices: Sendable {
     databases = Databases(plane, runtime: runtime, define: define)
     censuses = Censuses(node.gateway)
     peers = Peers(node.transport, plane: plane, loop: runtime.loops[0])
-    (channels, scripts) = (Channels(peers), ScriptCache(peers, runtime))
+    channels = Channels(peers, OwnInterests(peers, plane, node.clock), PeerInterests(peers, plane, runtime))
+    scripts = ScriptCache(peers, runtime)
     order = MessageOrder(channels, peers, plane, node.clock, counters)
     self.define = define
     isSimulated = !(runtime.loops[0] is NIOLoop)
     blocked = BlockedClients(peers, counters)
     scriptThreads = ScriptThreads(runtime)
+    followers = (0..<RedisLimits.databaseCount).map { [databases, circumstances] database in
+      KeyFollower(of: database, node.gateway, databases.known, circumstances, on: node.runtime.loops[0])
+    }
   }
 
   /// Tells blocked clients what committed requests have done. It returns when this node's blocked clients have had their turn.

@@ -48,7 +48,8 @@ extension Sample {
       ("shard subscriptions", .shardSubscriptions),
       ("hold", .hold(messages, turn)), ("close", .close(turn)), ("release", .release(through: turn)),
       ("clients", .clients(command: [[97], [98]], role: .superuser, id: 5)),
-      ("forget scripts", .forgetScripts), ("address", .address),
+      ("forget scripts", .forgetScripts), ("address", .address), ("follow", .follow(by: NodeID(2))),
+      ("interests", .interests(InterestUpdate(node: NodeID(2), time: 9, previous: 7, added: [1, 2], removed: [3]))),
     ]
     func payload(_ sources: [[UInt8]]) -> [UInt8] {
       let writer = RDBWriter()
@@ -65,7 +66,11 @@ extension Sample {
         try BatchTarget(from: &$0)
       },
     ]
-    samples += try [("redis batch", batch), ("redis batch with a script", LeaderBatch(jobs: [[script]]))].map {
+    let tracked = LeaderBatch(jobs: [[Request([get], scope: .all), Request([pop], scope: .writes)]])
+    samples += try [
+      ("redis batch", batch), ("redis batch with a script", LeaderBatch(jobs: [[script]])),
+      ("redis batch of a tracking client", tracked),
+    ].map {
       name, batch in
       try Sample(name, batch) {
         $1.write(to: &$0)
@@ -74,7 +79,12 @@ extension Sample {
       }
     }
     let place = ("redis outcome with a coordinate", [Outcome(replies: [.coordinate(1.5)])])
-    samples += try [("redis outcomes", outcomes), ("redis outcomes with messages", fuller), place].map {
+    var sighted = Outcome()
+    sighted.sightings = [nil, 4].map { Sighting(database: 3, key: [97], version: 5, replaced: $0) }
+    samples += try [
+      ("redis outcomes", outcomes), ("redis outcomes with messages", fuller), place,
+      ("redis outcome with sightings", [sighted]),
+    ].map {
       name, outcomes in
       try Sample(name, outcomes) { writer, outcomes in
         writer.writeArray(outcomes) { writer, outcome in writer.writeArray(outcome.row) { $0.write($1) } }

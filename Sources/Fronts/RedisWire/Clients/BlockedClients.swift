@@ -1,4 +1,7 @@
+import Keys
+import Operations
 import Runtime
+import Schema
 import Synchronization
 
 /// What a blocking command needs of its client's connection.
@@ -13,7 +16,7 @@ protocol WaitingClient: AnyObject, Sendable {
 /// The clients of one node that wait for keys, in the order of their arrival.
 ///
 /// A waiting client holds no lock, and only runs its command again. The node that has filled a key tells all nodes. That message may be
-/// lost, so a client also tries again each second.
+/// lost, so the node also checks the awaited keys each second.
 final class BlockedClients: Sendable {
   private struct Untold {
     var keys: [ReadyKey] = []
@@ -25,8 +28,12 @@ final class BlockedClients: Sendable {
   private let counters: RedisCounters
   private let queues = Mutex<[ReadyKey: [Waiter]]>([:])
   private let untold = Mutex(Untold())
+  private let isChecking = Atomic(false)
 
-  private static var pollNanoseconds: UInt64 { 1_000_000_000 }
+  private static var checkNanoseconds: UInt64 { 1_000_000_000 }
+  private static var sleepNanosecondsMax: UInt64 { 3_600_000_000_000 }
+  /// A pop waits for a lock in slices. Between them it lets go of its other keys, and of the client that has filled one.
+  private static var sliceMilliseconds: UInt64 { 250 }
   /// A pop has so long to get its locks, however short its timeout is.
   private static var attemptNanosecondsMin: UInt64 { 1_000_000_000 }
 
@@ -37,10 +44,9 @@ final class BlockedClients: Sendable {
   /// Runs a blocking command until it has a reply, or its time is over.
   /// - Returns: nil where the client has left.
   func run(
-    _ call: Call, as caller: Caller, for socket: any WaitingClient, _ dispatcher: Dispatcher, _ services: RedisServices
-  )
-    async -> Reply?
-  {
+    _ call: Call, scope: Sighting.Scope = .none, as caller: Caller, for socket: any WaitingClient,
+    _ dispatcher: Dispatcher, _ services: RedisServices
+  ) async -> Reply? {
     let group = call.command.awaited == .stream ? StreamReadOptions(of: call.arguments)?.reader?.group : nil
     let waiter = Waiter(group: group)
     let clock = services.runtime.clock
@@ -48,27 +54,37 @@ final class BlockedClients: Sendable {
     // It is in the queues before its first attempt, so no change can fall between the two.
     queues.withLock { for key in keys { $0[key, default: []].append(waiter) } }
     let began = clock.monotonicNanoseconds()
+    let catalog = services.plane.catalog
     func end(after timeout: Int) -> UInt64 {
       timeout == 0 || timeout > 1 << 42 ? .max : began + UInt64(timeout) * 1_000_000
     }
     func attempt(_ request: Request) async -> Outcome {
       guard request.isPop else { return await dispatcher.run([request], as: caller) }
       let giveUp = max(end(after: Blocking(ofPop: call)?.timeoutMilliseconds ?? 0), began + Self.attemptNanosecondsMin)
-      let left = giveUp == .max ? nil : giveUp - min(giveUp, clock.monotonicNanoseconds())
-      return await Self.pop(request, as: caller, for: socket, within: left, dispatcher)
+      var sliced = caller
+      var patience = caller.requestTimeout == 0 ? caller.lockTimeout : min(caller.lockTimeout, caller.requestTimeout)
+      while true {
+        sliced.lockTimeout = min(patience, Self.sliceMilliseconds)
+        patience -= sliced.lockTimeout
+        let left = giveUp == .max ? nil : giveUp - min(giveUp, clock.monotonicNanoseconds())
+        let outcome = await Self.pop(request, as: sliced, for: socket, within: left, dispatcher)
+        guard outcome.hasLockTimedOut, patience > 0 else { return outcome }
+        waiter.answerOffers(.isHeldUp)
+      }
     }
-    var outcome = await attempt(Request([call]))
+    var outcome = await attempt(Request([call], scope: scope))
     var reply: Reply? = outcome.replies[0]
     if case .aggregate(.blocked, let items)? = reply, case .integer(let timeout) = items[0] {
       let arguments = items.compactMap { item -> Bytes? in if case .bulk(let bytes) = item { bytes } else { nil } }
-      let again = Request([Call(call.command, arguments, in: call.database)], mode: .woken)
+      let again = Request([Call(call.command, arguments, in: call.database)], mode: .woken, scope: scope)
       let until = end(after: timeout)
       counters.add(.blockedClients)
+      startChecking(services, since: catalog)
       socket.flush()
       socket.inputEnded = waiter.wake
       while reply?.isBlocked == true {
         let left = until - min(until, clock.monotonicNanoseconds())
-        if !socket.isInputOver { await waiter.sleep(nanoseconds: min(left, Self.pollNanoseconds), on: socket.loop) }
+        if !socket.isInputOver { await waiter.sleep(nanoseconds: min(left, Self.sleepNanosecondsMax), on: socket.loop) }
         if socket.isInputOver || clock.monotonicNanoseconds() >= until {
           reply = socket.isInputOver ? nil : .nullArray
           break
@@ -92,7 +108,7 @@ final class BlockedClients: Sendable {
       queues.withLock { $0[ready]?.first { $0.group == group } }?.wake()
     }
     await services.announce(outcome)
-    waiter.finish()
+    waiter.answerOffers(.hasLeft)
     return reply == .nullArray && socket.isInputOver && call.command.access == .writes ? nil : reply
   }
 
@@ -133,15 +149,48 @@ final class BlockedClients: Sendable {
     }
   }
 
+  private func startChecking(_ services: RedisServices, since catalog: CatalogSnapshot) {
+    if isChecking.exchange(true, ordering: .sequentiallyConsistent) { return }
+    peers.loop.spawn { [self] in
+      var check = AwaitedKeysCheck(in: catalog)
+      while await peers.loop.sleep(nanoseconds: Self.checkNanoseconds) {
+        let keys = queues.withLock { queues in
+          if queues.isEmpty { isChecking.store(false, ordering: .sequentiallyConsistent) }
+          return Array(queues.keys)
+        }.sorted()
+        if keys.isEmpty { return }
+        if check.catalogHasChanged(to: services.plane.catalog) {
+          for key in keys { for waiter in queues.withLock({ $0[key] ?? [] }) { waiter.wake() } }
+        }
+        // A key whose client is slow must not delay the others.
+        for key in await check.ready(among: keys, services) { peers.loop.spawn { await self.serve([key]) } }
+      }
+    }
+  }
+
   /// Gives each key's clients their turn, until one finds nothing. All readers of a stream find the same.
   /// Of a consumer group only the first one wakes, and it wakes the next one when it leaves.
   func serve(_ keys: [ReadyKey]) async {
     for key in keys {
       var groups: Set<Bytes> = []
+      var takeTurns = key.kind != .stream
       for waiter in queues.withLock({ $0[key] ?? [] }) {
         if let group = waiter.group, !groups.insert(group).inserted { continue }
-        if key.kind == .stream { waiter.wake() } else if await !waiter.offerTurn() { break }
+        guard takeTurns else {
+          waiter.wake()
+          continue
+        }
+        let answer = await waiter.offerTurn()
+        if answer == .foundNothing { break }
+        takeTurns = answer == .hasLeft
       }
     }
+  }
+}
+
+extension ReadyKey: Comparable {
+  package static func < (a: Self, b: Self) -> Bool {
+    if a.key != b.key { return KeyRange.isLess(a.key, b.key) }
+    return (a.database, a.kind.rawValue) < (b.database, b.kind.rawValue)
   }
 }

@@ -13,7 +13,21 @@ final class ClientIdentity {
   var subscriptions = [0, 0, 0] { didSet { publish() } }
   /// Whether it has logged in, and the node is ready.
   private(set) var isServed = false
-  var database = 0 { didSet { publish() } }
+  var database = 0 {
+    didSet {
+      cache?.use(database: database)
+      publish()
+    }
+  }
+  /// Set while `CLIENT TRACKING` is on.
+  var cache: ClientCache? {
+    get { caller.cache }
+    set {
+      if newValue !== caller.cache { caller.cache?.close() }
+      caller.cache = newValue
+      newValue?.use(database: database)
+    }
+  }
 
   private let socket: ClientSocket
   private let server: ServerState
@@ -29,6 +43,7 @@ final class ClientIdentity {
   }
 
   func reset() {
+    cache = nil
     (name, socket.isRESP3, isServed, hasTriedCertificate, database) = ([], false, false, false, 0)
     if gatekeeper == nil { become(Gatekeeper.admin, .superuser) } else { become(nil, .everyone) }
   }
@@ -36,7 +51,9 @@ final class ClientIdentity {
   private func become(_ user: String?, _ role: RoleID) {
     self.user = user
     socket.decoder.isAuthenticated = user != nil
+    let cache = cache
     caller = Caller(role, in: server.services.plane.catalog)
+    caller.cache = cache
     caller.processID = Int32(id)
     caller.running = RunningStatement()
     monitor?.leave()

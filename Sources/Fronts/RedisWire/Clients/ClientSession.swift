@@ -10,6 +10,7 @@ final class ClientSession: @unchecked Sendable {
   private let dispatcher: Dispatcher
   private let identity: ClientIdentity
   private let subscriber: Subscriber
+  private let tracking: ClientTracking
   private var pipeline = Pipeline()
   private var multi = Multi()
   private var exportOptions = Export.Options()
@@ -22,6 +23,7 @@ final class ClientSession: @unchecked Sendable {
   init(_ socket: ClientSocket, _ identity: ClientIdentity, _ server: ServerState, _ dispatcher: Dispatcher) {
     (self.socket, self.identity, self.server, self.dispatcher) = (socket, identity, server, dispatcher)
     subscriber = Subscriber(socket, server.services)
+    tracking = ClientTracking(socket, identity, server.services)
   }
 
   func run() async {
@@ -50,6 +52,7 @@ final class ClientSession: @unchecked Sendable {
       if case .malformed(let reason) = error { socket.write(CommandError("Protocol error: \(reason)").reply) }
     }
     subscriber.leaveAll()
+    identity.cache = nil
     identity.monitor?.leave()
     socket.close()
   }
@@ -61,7 +64,7 @@ final class ClientSession: @unchecked Sendable {
   }
 
   private func requireMemory() throws(RequestDecoder.Failure) {
-    socket.keptBytes = multi.byteCount + subscriber.byteCount + pipeline.byteCount
+    socket.keptBytes = multi.byteCount + subscriber.byteCount + pipeline.byteCount + (identity.cache?.byteCount ?? 0)
     if socket.hasMemory { return }
     throw .malformed("the node has no memory for what this client has sent")
   }
@@ -75,6 +78,7 @@ final class ClientSession: @unchecked Sendable {
         for reply in await pipeline.next(by: dispatcher, as: identity.caller, services, identity.monitor) {
           if mutedCount == 0 { socket.write(reply) }
         }
+        identity.cache?.settle()
       }
       if socket.isOutputLarge { await socket.awaitRoom() }
     } while !pipeline.isEmpty && !socket.isAborted
@@ -110,15 +114,18 @@ final class ClientSession: @unchecked Sendable {
       return send(services.reply(for: error))
     }
     do { try await run(call) } catch { send(services.reply(for: error)) }
+    guard let cache = identity.cache else { return }
+    cache.settle()
+    if !multi.isOpen, call.command.name != "client" { tracking.endException() }
   }
 
   private nonisolated(nonsending) func run(_ call: Call) async throws {
     guard case .session(let command) = call.command.action else {
-      guard call.mayBlock else { return pipeline.add(Request([call])) }
+      guard call.mayBlock else { return pipeline.add(Request([call], scope: tracking.scope)) }
       await drain()
       guard socket.isOpen else { return isLeaving = true }
       let reply = await monitored(call) {
-        await services.blocked.run(call, as: identity.caller, for: socket, dispatcher, services)
+        await services.blocked.run(call, scope: tracking.scope, as: identity.caller, for: socket, dispatcher, services)
       }
       guard var reply else { return isLeaving = true }
       let receipt = Receipt(from: &reply, to: call)
@@ -130,7 +137,14 @@ final class ClientSession: @unchecked Sendable {
     case .multi:
       try multi.open()
       send(.ok)
-    case .exec: await execute(try multi.take(database: identity.database))
+    case .exec:
+      var plan = try multi.take(database: identity.database)
+      plan.request?.scope = tracking.scope
+      await execute(plan)
+    // It comes before each cached read, and must not end the pipeline.
+    case .client where call.arguments[1].isKeyword("caching"):
+      var args = Arguments(call.arguments)
+      send(try tracking.reply(to: &args))
     case .watch:
       await drain()
       send(try await watch(call.arguments.dropFirst()))
@@ -197,6 +211,7 @@ final class ClientSession: @unchecked Sendable {
     case .hello: return try await identity.hello(&args)
     case .client where arguments.count == 3 && args.take("reply"):
       mutedCount = try args.take("skip") ? max(2, mutedCount) : args.either("on", or: "off") ? 0 : .max
+    case .client where ClientTracking.answers(arguments[1]): return try tracking.reply(to: &args)
     case .client: return try await identity.client(&args, connection: connectionFacts)
     case .select: identity.database = try args.database()
     case .quit: isLeaving = true
@@ -216,7 +231,7 @@ final class ClientSession: @unchecked Sendable {
     case .discard, .unwatch: multi = Multi()
     case .subscribe, .psubscribe, .ssubscribe:
       server.sentinel.startWatching(for: arguments.dropFirst())
-      try subscriber.subscribe(
+      try await subscriber.subscribe(
         to: arguments.dropFirst(), of: command.topicKind ?? .channel, as: identity.role, in: identity.database)
       showSubscriptions()
       return nil

@@ -24,6 +24,9 @@ package final class Peers: Sendable {
     case release(through: MessageOrder.Turn)
     /// A client's `CLIENT LIST` or `CLIENT KILL`.
     case clients(command: [[UInt8]], role: RoleID, id: Int)
+    /// From cluster version 14 on: a node asks for another's interests, and gets them from then on.
+    case follow(by: NodeID)
+    case interests(InterestUpdate)
   }
 
   /// Its number among the services of a node (`NodeService`).
@@ -48,15 +51,20 @@ package final class Peers: Sendable {
 
   var own: NodeID { transport.identity.node }
   /// The other nodes that are heard.
-  var connected: [NodeID] { transport.peerStatus().filter { $0.value.isConnected && $0.key != own }.keys.sorted() }
+  var connected: [NodeID] { connections.keys.sorted() }
+  /// When the connection to each of them began.
+  var connections: [NodeID: UInt64] {
+    transport.peerStatus().filter { $0.value.isConnected && $0.key != own }.mapValues(\.sinceNanoseconds)
+  }
 
-  /// Asks all other nodes.
-  func ask(_ question: Question) async throws -> [Bytes] {
+  /// Asks for a client, unless the cluster's version lacks the question.
+  /// - Parameter nodes: nil for all other nodes.
+  func ask(_ question: Question, only nodes: [NodeID]? = nil) async throws -> [Bytes] {
     try Databases.requireVersion(of: plane.catalog)
     guard plane.catalog.hasRedisVersion13 || question.encoded[0] <= Self.lastTagOfVersion12 else {
       throw CommandError.needsVersion13
     }
-    return await ask(question, of: connected).sorted { $0.key < $1.key }.map(\.value)
+    return await ask(question, of: nodes ?? connected).sorted { $0.key < $1.key }.map(\.value)
   }
 
   /// Asks some nodes at the same time. This one may be among them.
@@ -112,6 +120,12 @@ extension Peers.Question {
       writer.writeArray(command) { $0.write($1) }
       writer.writeFixed(role.rawValue)
       writer.writeCount(id)
+    case .follow(let node):
+      writer.write(12 as UInt8)
+      writer.writeVarint(UInt64(node.rawValue))
+    case .interests(let update):
+      writer.write(13 as UInt8)
+      update.write(to: &writer)
     }
     return writer.bytes
   }
@@ -143,6 +157,8 @@ extension Peers.Question {
     case 11:
       let command = try reader.readArray { r throws(CodingError) in try r.readBytes() }
       self = try .clients(command: command, role: RoleID(reader.readFixed()), id: Int(clamping: reader.readVarint()))
+    case 12: self = .follow(by: NodeID(try reader.readNarrow()))
+    case 13: self = .interests(try InterestUpdate(from: &reader))
     default: throw .malformed(what: "question of a Redis front")
     }
   }
@@ -161,6 +177,8 @@ extension RedisServices {
     case .clients(let command, let role, let id):
       return (try? ClientSearch(command, by: role, id: id, self))?.ownLines() ?? []
     case .script(let digest): return scripts.own(digest).map { [1] + $0.source } ?? []
+    case .follow(let node): channels.ownInterests.add(follower: node)
+    case .interests(let update): return [channels.peerInterests.take(update) ? 1 : 0]
     case .forgetScripts: scripts.forgetOwn()
     case .address: return Bytes(text: advertised.withLock { $0 })
     case .ready(let keys): peers.loop.spawn { await self.blocked.serve(keys) }

@@ -3,12 +3,20 @@ import Synchronization
 
 /// Lets other tasks wake a blocked client, and hear what came of that.
 final class Waiter: Sendable {
-  private typealias Offer = CheckedContinuation<Bool, Never>
+  /// What has come of a client's turn.
+  enum Answer {
+    case hasLeft, foundNothing
+    /// A transaction holds one of its keys.
+    case isHeldUp
+  }
+
+  private typealias Offer = CheckedContinuation<Answer, Never>
 
   private struct State {
     var sleeper: CheckedContinuation<Void, Never>?
     var isWoken = false
-    var isFinished = false
+    /// Where an offer gets its answer at once.
+    var standingAnswer: Answer?
     /// Offers for the next attempt, and those that the running attempt answers.
     var next: [Offer] = []
     var running: [Offer] = []
@@ -29,15 +37,15 @@ final class Waiter: Sendable {
     }?.resume()
   }
 
-  /// Has the client try again.
-  /// - Returns: false where it is still blocked after an attempt that began later than this call.
-  func offerTurn() async -> Bool {
+  /// Has the client try again. It finds nothing only in an attempt that began later than this call.
+  func offerTurn() async -> Answer {
     await withCheckedContinuation { offer in
-      let isFinished = state.withLock { state in
-        if !state.isFinished { state.next.append(offer) }
-        return state.isFinished
+      let answer = state.withLock { state in
+        if state.standingAnswer == nil { state.next.append(offer) }
+        return state.standingAnswer
       }
-      if isFinished { offer.resume(returning: true) } else { wake() }
+      wake()
+      if let answer { offer.resume(returning: answer) }
     }
   }
 
@@ -47,7 +55,11 @@ final class Waiter: Sendable {
 
   /// The last attempt has found nothing.
   func sleep(nanoseconds: UInt64, on loop: any Loop) async {
-    for offer in state.withLock({ exchange(&$0.running, with: []) }) { offer.resume(returning: false) }
+    let offers = state.withLock { state in
+      state.standingAnswer = nil
+      return exchange(&state.running, with: [])
+    }
+    for offer in offers { offer.resume(returning: .foundNothing) }
     let timer = loop.schedule(after: nanoseconds, wake)
     await withCheckedContinuation { (sleeper: CheckedContinuation<Void, Never>) in
       let isWoken = state.withLock { state in
@@ -59,8 +71,12 @@ final class Waiter: Sendable {
     timer.cancel()
   }
 
-  func finish() {
-    let offers = state.withLock { exchange(&$0, with: State(isFinished: true)) }
-    for offer in offers.running + offers.next { offer.resume(returning: true) }
+  /// Answers all offers, also those that come before its next sleep.
+  func answerOffers(_ answer: Answer) {
+    let offers = state.withLock { state in
+      state.standingAnswer = answer
+      return exchange(&state.running, with: []) + exchange(&state.next, with: [])
+    }
+    for offer in offers { offer.resume(returning: answer) }
   }
 }

@@ -52,15 +52,19 @@ final class BatchRun {
       else { break }
       let mark = space.buffer.mark
       let messageCount = effects.messages.count
+      let sightingCount = effects.sightings.count
+      effects.scope = request.scope
       do {
         let reply = try reply(to: request)
-        // The log's entry holds the messages, too.
+        // The log's entry holds the messages and the sightings, too.
         for message in effects.messages[messageCount...] { try rows.spend(rows: 0, bytes: message.byteCount) }
+        for sighting in effects.sightings[sightingCount...] { try rows.spend(rows: 0, bytes: sighting.key.name.count) }
         outcome.replies.append(reply)
         outcome.tally = effects.tally
       } catch {
         space.buffer.rollBack(to: mark)
         effects.messages.removeSubrange(messageCount...)
+        effects.sightings.removeSubrange(sightingCount...)
         outcome.stop = (error as? Declined)?.stop ?? .needsTransaction
         outcome.lack = (error as? Declined)?.lack
         break
@@ -68,6 +72,7 @@ final class BatchRun {
     }
     swap(&outcome.readyKeys, &space.readyKeys)
     outcome.messages = effects.messages
+    outcome.sightings = effects.sightings
     return outcome
   }
 
@@ -145,7 +150,9 @@ final class BatchRun {
     _ = try effects.publish(call)
     let channel = call.arguments[1]
     if let known = audiences.first(where: { $0.channel == channel }) { return .integer(known.count) }
-    guard services.peers.connected.isEmpty else { throw Declined(stop: .none, lack: .audience(channel: channel)) }
+    guard services.channels.nodes(hearing: channel, isShard: false).isEmpty else {
+      throw Declined(stop: .none, lack: .audience(channel: channel))
+    }
     return .integer(services.channels.deliver(nil, on: channel, isShard: false))
   }
 }

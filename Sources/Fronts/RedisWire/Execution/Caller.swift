@@ -11,11 +11,13 @@ struct Caller: Sendable {
   var processID: Int32?
   /// Lets other sessions stop a request.
   var running: RunningStatement?
+  /// Of a client with `CLIENT TRACKING`.
+  var cache: ClientCache?
   private(set) var isReadOnly = false
   private(set) var requestTimeout: UInt64 = 0
   private(set) var idleTimeout: UInt64 = 0
   private(set) var idleInMultiTimeout: UInt64 = 0
-  private var lockTimeout = RedisLimits.lockWaitMilliseconds
+  var lockTimeout = RedisLimits.lockWaitMilliseconds
 
   static let superuser = Caller(.superuser)
 

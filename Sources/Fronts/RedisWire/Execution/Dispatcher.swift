@@ -75,9 +75,12 @@ final class Dispatcher: Sendable {
     let timer =
       caller.requestTimeout == 0
       ? nil : loop.schedule(after: caller.requestTimeout * 1_000_000) { running?.cancel(.timeout, number: number) }
+    var sightings: [Sighting] = []
+    caller.cache?.requestBegan()
     defer {
       timer?.cancel()
       _ = running?.end(number)
+      caller.cache?.requestEnded(with: sightings)
     }
     while true {
       var count = 1
@@ -99,6 +102,7 @@ final class Dispatcher: Sendable {
         let outcome = try await run(
           requests.prefix(count), round, as: caller, number: number, waits: stop == .busy, rank: rank)
         services.counters.add(outcome.tally)
+        sightings = outcome.sightings
         if !outcome.replies.isEmpty { return outcome }
         if outcome.stop == .busy || outcome.lack != nil {
           busyCount += 1
@@ -118,7 +122,9 @@ final class Dispatcher: Sendable {
         let now = services.runtime.clock.monotonicNanoseconds()
         giveUp = giveUp ?? now + Self.retryNanoseconds
         guard (error as? SQLError)?.isTransient == true, now < giveUp ?? 0, !Task.isCancelled else {
-          return Outcome(replies: Array(repeating: services.reply(for: error), count: count))
+          var outcome = Outcome(replies: Array(repeating: services.reply(for: error), count: count))
+          outcome.hasLockTimedOut = (error as? SQLError)?.state == .lockNotAvailable
+          return outcome
         }
         await loop.sleep(nanoseconds: pause + services.runtime.random.next() % pause)
         pause = min(2 * pause, 100_000_000)
@@ -140,7 +146,7 @@ final class Dispatcher: Sendable {
         let words = [Bytes(text: call.command.name.replacing("sha", with: "")), script.source] + call.arguments[2...]
         calls[place] = Call(try CommandTable.command(for: words), words, in: call.database)
       }
-      request = Request(calls, mode: request.mode, guardCount: request.guardCount)
+      request = Request(calls, mode: request.mode, guardCount: request.guardCount, scope: request.scope)
     }
     return true
   }

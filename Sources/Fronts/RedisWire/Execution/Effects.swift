@@ -1,13 +1,18 @@
 /// Runs commands on keys, and gathers what they cause besides replies and rows. It counts only after the commit.
 struct Effects {
   var messages: [Publication] = []
+  var sightings: [Sighting] = []
+  /// Of the running request.
+  var scope = Sighting.Scope.none
   private(set) var tally = KeyTally()
   /// The heads of the running command at its first start.
   private var before: [Head]?
+  private var sighted: [Head]?
 
   mutating func begin(_ call: Call, in space: Keyspace) {
     space.begin(call)
     before = nil
+    sighted = nil
   }
 
   /// - Throws: as `Keyspace.reply`.
@@ -16,10 +21,14 @@ struct Effects {
     if wanted != nil, before == nil {
       do { before = try KeyEvent.heads(of: call, in: space) } catch is CommandError {}
     }
+    if sighted == nil, scope.includes(call) {
+      do { sighted = try space.heads(Array(call.keys)) } catch is CommandError {}
+    }
     space.tally = KeyTally()
     space.events = []
     let reply = try space.reply(to: call)
     tally.add(space.tally, of: call)
+    if let sighted, !reply.isBlocked { sightings += try Sighting.all(of: call, from: sighted, in: space) }
     guard let wanted, let before else { return reply }
     var events: [KeyEvent] = []
     var seen: Set<Bytes> = []

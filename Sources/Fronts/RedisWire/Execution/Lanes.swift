@@ -143,7 +143,7 @@ final class Lanes: @unchecked Sendable {
         }
         if outcomes.allSatisfy(\.messages.isEmpty) { continue }
         loop.spawn { [self] in
-          for (entry, outcome) in zip(taken, await services.order.publish(outcomes, on: loop))
+          for (entry, outcome) in zip(taken, await services.order.publish(outcomes, in: [lane.table], on: loop))
           where !outcome.messages.isEmpty {
             entry.done.resume(returning: .success(outcome))
           }
@@ -185,7 +185,7 @@ final class Lanes: @unchecked Sendable {
       } else {
         try await transaction.commitUnlessCancelled(on: loop)
       }
-      return await services.order.publish([outcome], on: loop)[0]
+      return await services.order.publish([outcome], in: [table], on: loop)[0]
     } catch {
       if let turn { services.order.abandon(turn) }
       await transaction.rollback()

@@ -11,7 +11,7 @@ extension Outcome {
     row.append(.int4(Int32(replies.count)))
     for reply in replies { Self.append(reply, to: &row) }
     for ready in readyKeys { row += [.int2(ready.kind.rawValue), .bytes(ready.key)] }
-    if lack != nil || tally != KeyTally() || !messages.isEmpty { row.append(.bytes(encodedRest)) }
+    if lack != nil || tally != KeyTally() || !messages.isEmpty || !sightings.isEmpty { row.append(.bytes(encodedRest)) }
     return row
   }
 
@@ -43,6 +43,7 @@ extension Outcome {
       }
     writer.write(tag)
     writer.write(name)
+    if !sightings.isEmpty { writer.writeArray(sightings) { $1.write(to: &$0) } }
     return writer.bytes
   }
 
@@ -59,6 +60,7 @@ extension Outcome {
     case (3, let channel): lack = .audience(channel: channel)
     default: throw .malformed(what: "outcome")
     }
+    if !reader.isAtEnd { sightings = try reader.readArray { r throws(CodingError) in try Sighting(from: &r) } }
   }
 
   /// The batch may have been committed.

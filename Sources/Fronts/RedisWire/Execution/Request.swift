@@ -54,6 +54,7 @@ package struct Request: Sendable {
   let mode: Mode
   /// So many first calls check watched keys. Where one fails, nothing runs.
   let guardCount: Int
+  var scope: Sighting.Scope
   let byteCount: Int
   let writes: Bool
   /// For a script at a leader: how many subscriptions some channels have.
@@ -62,8 +63,10 @@ package struct Request: Sendable {
   var busyKeys: [Bytes] = []
 
   package init(
-    _ calls: [Call], mode: Mode = .single, guardCount: Int = 0, audiences: [(channel: [UInt8], count: Int)] = []
+    _ calls: [Call], mode: Mode = .single, guardCount: Int = 0, scope: Sighting.Scope = .none,
+    audiences: [(channel: [UInt8], count: Int)] = []
   ) {
+    self.scope = scope
     self.audiences = audiences
     (self.calls, self.mode, self.guardCount) = (calls, mode, guardCount)
     byteCount = calls.reduce(0) { $0 + $1.byteCount }
@@ -101,10 +104,12 @@ package struct Request: Sendable {
 extension Request {
   /// A flag beside the mode, from cluster version 13 on.
   private static var hasAudiences: UInt8 { 0x80 }
+  /// The scope has two bits from here up, from cluster version 14 on.
+  private static var scopeShift: UInt8 { 5 }
 
   /// Without its database, which is the same for a whole batch.
   func write(to writer: inout ByteWriter) {
-    writer.write(mode.rawValue | (audiences.isEmpty ? 0 : Self.hasAudiences))
+    writer.write(mode.rawValue | scope.rawValue << Self.scopeShift | (audiences.isEmpty ? 0 : Self.hasAudiences))
     if !audiences.isEmpty {
       writer.writeArray(audiences) { writer, audience in
         writer.write(audience.channel)
@@ -117,7 +122,9 @@ extension Request {
 
   init(from reader: inout ByteReader, database: Int) throws(CodingError) {
     let first = try reader.readByte()
-    guard let mode = Mode(rawValue: first & ~Self.hasAudiences) else { throw .malformed(what: "mode of a request") }
+    guard let mode = Mode(rawValue: first & (1 << Self.scopeShift - 1)),
+      let scope = Sighting.Scope(rawValue: (first & ~Self.hasAudiences) >> Self.scopeShift)
+    else { throw .malformed(what: "mode of a request") }
     var audiences: [(channel: Bytes, count: Int)] = []
     if first & Self.hasAudiences != 0 {
       audiences = try reader.readArray { r throws(CodingError) in (try r.readBytes(), Int(clamping: try r.readVarint()))
@@ -133,7 +140,7 @@ extension Request {
       return Call(command, arguments, in: database)
     }
     guard !calls.isEmpty else { throw .malformed(what: "request") }
-    self.init(calls, mode: mode, guardCount: guardCount, audiences: audiences)
+    self.init(calls, mode: mode, guardCount: guardCount, scope: scope, audiences: audiences)
   }
 }
 
@@ -163,8 +170,12 @@ package struct Outcome: Sendable {
   package var tally = KeyTally()
   package var messages: [Publication] = []
   package var turn: MessageOrder.Turn?
+  /// Only of requests with a scope.
+  package var sightings: [Sighting] = []
   /// How many subscriptions each message has reached.
   var audiences: [Int] = []
+  /// Whether the replies are the errors of a lock timeout.
+  var hasLockTimedOut = false
 
   package init(replies: [RedisReply] = [], stop: Stop = .none, readyKeys: [ReadyKey] = []) {
     (self.replies, self.stop, self.readyKeys) = (replies, stop, readyKeys)

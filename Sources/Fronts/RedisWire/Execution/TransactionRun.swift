@@ -129,6 +129,7 @@ final class TransactionRun: @unchecked Sendable {
     var all: [Reply] = []
     for request in requests {
       var replies = Request.Replies(to: request)
+      effects.scope = request.scope
       for call in request.calls {
         let own: Reply
         if call.isScript {
@@ -155,14 +156,15 @@ final class TransactionRun: @unchecked Sendable {
           try await fetcher.write(space.buffer, isLast: true)
         }
       }
-      if !effects.messages.isEmpty { turn = services.order.open() }
+      if !effects.messages.isEmpty { turn = await services.order.open(for: effects.messages, in: Array(tables.values)) }
       try await fetcher.commit(on: loop)
     }
     var outcome = Outcome(replies: all, readyKeys: space.readyKeys)
     outcome.messages = effects.messages
+    outcome.sightings = effects.sightings
     outcome.tally = effects.tally
     outcome.turn = turn
-    return await services.order.publish([outcome], on: loop)[0]
+    return await services.order.publish([outcome], in: Array(tables.values), on: loop)[0]
   }
 
   func publish(_ call: Call) throws -> Reply {
@@ -190,6 +192,7 @@ final class TransactionRun: @unchecked Sendable {
     space.mode = mode
     effects.begin(call, in: space)
     let messageCount = effects.messages.count
+    let sightingCount = effects.sightings.count
     let reply: Reply
     do {
       reply = try await rows.complete(in: space) {
@@ -203,6 +206,7 @@ final class TransactionRun: @unchecked Sendable {
     }
     try await confirmExpiries()
     try rows.keep(bytes: effects.messages[messageCount...].reduce(0) { $0 + $1.byteCount })
+    try rows.keep(bytes: effects.sightings[sightingCount...].reduce(0) { $0 + $1.key.byteCount })
     return reply
   }
 

@@ -7,7 +7,7 @@ protocol Listener: AnyObject, Sendable {
   func deliver(_ message: Publication, for topic: Channels.Topic)
 }
 
-/// The subscribers of one node. A message goes to all nodes that are heard, at once, and is kept nowhere.
+/// The subscribers of one node. A message goes at once to the nodes that may have a subscriber of it, and is kept nowhere.
 final class Channels: Sendable {
   /// The raw value begins the names of its commands and messages.
   enum Kind: String {
@@ -65,10 +65,16 @@ final class Channels: Sendable {
     var patterns: [Glob: [ObjectIdentifier: any Listener]] = [:]
   }
 
+  let ownInterests: OwnInterests
+  let peerInterests: PeerInterests
   private let peers: Peers
   private let state = Mutex(State())
 
-  init(_ peers: Peers) { self.peers = peers }
+  init(_ peers: Peers, _ ownInterests: OwnInterests, _ peerInterests: PeerInterests) {
+    self.peers = peers
+    self.ownInterests = ownInterests
+    self.peerInterests = peerInterests
+  }
 
   func set(_ subscriber: any Listener, on topic: Topic, isSubscribed: Bool) {
     func set<Name>(_ name: Name, in all: inout [Name: [ObjectIdentifier: any Listener]]) {
@@ -82,13 +88,20 @@ final class Channels: Sendable {
       case .shard(let name): set(name, in: &state.shards)
       }
     }
+    if isSubscribed { ownInterests.add([Interest(topic)]) } else { ownInterests.remove([Interest(topic)]) }
+  }
+
+  /// The other nodes that may have a subscriber of a channel.
+  func nodes(hearing channel: Bytes, isShard: Bool) -> [NodeID] {
+    peerInterests.nodes(withOneOf: Interest.all(in: channel, isShard: isShard))
   }
 
   /// - Parameter payload: nil only counts.
   /// - Returns: how many subscriptions of the cluster it has reached.
   func send(_ payload: Bytes?, on channel: Bytes, isShard: Bool) async throws -> Int {
     guard channel.count <= RedisLimits.nameBytesMax else { throw CommandError.nameTooLong }
-    let answers = try await peers.ask(.publish(channel: channel, payload: payload, isShard: isShard))
+    let question = Peers.Question.publish(channel: channel, payload: payload, isShard: isShard)
+    let answers = try await peers.ask(question, only: nodes(hearing: channel, isShard: isShard))
     return answers.reduce(deliver(payload, on: channel, isShard: isShard)) { $0 + (Numbers.integer($1) ?? 0) }
   }
 

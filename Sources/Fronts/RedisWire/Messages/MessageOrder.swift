@@ -9,7 +9,7 @@ import Synchronization
 ///
 /// The node that runs a request *opens* a turn while the request has its keys, so the next holder's turn has a later hybrid time.
 /// After the commit, the gateway takes three steps:
-/// 1. All nodes *hold* the messages.
+/// 1. The nodes with subscribers *hold* the messages. The nodes that open turns for the database say whether an earlier one is open.
 /// 2. It *closes* the turn, and waits until no node has an earlier one open. All earlier messages are then held everywhere.
 /// 3. The nodes *release* all messages through this turn, in order.
 ///
@@ -55,6 +55,8 @@ package final class MessageOrder: Sendable {
   /// A gateway may die at any step. So long a turn waits for earlier ones, and so long messages are held.
   private static var waitNanoseconds: UInt64 { 800_000_000 }
   private static var holdNanoseconds: UInt64 { 3_000_000_000 }
+  /// Longer than a commit and the three steps take.
+  private static var announcedNanoseconds: UInt64 { 10_000_000_000 }
   private static var openCountMax: Int { 10_000 }
   private static var questionBytesMax: Int { 1 << 20 }
 
@@ -68,13 +70,26 @@ package final class MessageOrder: Sendable {
 
   // MARK: At the gateway
 
+  /// For a transaction that has its keys. Others look for earlier turns at the nodes that store a table, so any other gateway
+  /// first makes itself known.
+  func open(for messages: [Publication], in tables: [KeyTable]) async -> Turn {
+    let interests = tables.filter { !nodes(storing: $0).contains(peers.own) }.map { Interest(turnsOf: $0.database) }
+    if !interests.isEmpty, !nodes(hearing: messages).isEmpty {
+      await channels.ownInterests.announce(interests)
+      _ = peers.loop.schedule(after: Self.announcedNanoseconds) { [weak channels] in
+        channels?.ownInterests.remove(interests)
+      }
+    }
+    return open()
+  }
+
   /// Publishes the messages of one commit, also if the caller is cancelled.
   /// - Returns: the outcomes with their audiences.
-  func publish(_ outcomes: [Outcome], on loop: any Loop) async -> [Outcome] {
+  func publish(_ outcomes: [Outcome], in tables: [KeyTable], on loop: any Loop) async -> [Outcome] {
     let messages = outcomes.flatMap(\.messages)
     if messages.isEmpty { return outcomes }
     let turn = outcomes.compactMap(\.turn).first ?? open()
-    var counts = await Task(executorPreference: loop) { await self.publish(messages, in: turn) }.value[...]
+    var counts = await Task(executorPreference: loop) { await self.publish(messages, in: turn, tables) }.value[...]
     return outcomes.map { outcome in
       var outcome = outcome
       outcome.audiences = outcome.messages.map { _ in counts.removeFirst() }
@@ -85,7 +100,27 @@ package final class MessageOrder: Sendable {
   /// Closes a turn that has nothing to deliver.
   func abandon(_ turn: Turn) { peers.loop.spawn { _ = await self.peers.ask(.close(turn), of: [turn.node]) } }
 
-  private func publish(_ messages: [Publication], in turn: Turn) async -> [Int] {
+  /// With this one.
+  private func nodes(hearing messages: [Publication]) -> Set<NodeID> {
+    var nodes: Set<NodeID> = []
+    for message in messages {
+      nodes.formUnion(channels.nodes(hearing: message.channel, isShard: message.isShard))
+      if channels.deliver(nil, on: message.channel, isShard: message.isShard) > 0 { nodes.insert(peers.own) }
+    }
+    return nodes
+  }
+
+  private func nodes(storing table: KeyTable) -> Set<NodeID> {
+    Set(plane.catalog.parts(of: table.relation).flatMap(\.tablet.members))
+  }
+
+  /// With this one.
+  private func nodes(openingTurnsFor tables: [KeyTable]) -> Set<NodeID> {
+    let gateways = channels.peerInterests.nodes(withOneOf: tables.map { Interest(turnsOf: $0.database) })
+    return Set(tables.flatMap(nodes(storing:))).intersection(peers.connected).union(gateways + [peers.own])
+  }
+
+  private func publish(_ messages: [Publication], in turn: Turn, _ tables: [KeyTable]) async -> [Int] {
     var counts = messages.map { _ in 0 }
     guard plane.catalog.hasRedisVersion13 else {
       counters.add(.unorderedMessages)
@@ -95,16 +130,19 @@ package final class MessageOrder: Sendable {
       }
       return counts
     }
+    let hearing = nodes(hearing: messages)
+    let asked = hearing.isEmpty ? [] : hearing.union(nodes(openingTurnsFor: tables)).sorted()
     var awaited: Set = [turn.node]
     var holders: Set<NodeID> = []
-    var isOrdered = true
-    var rest = messages[...]
+    let connections = peers.connections
+    var isOrdered = plane.catalog.nodes.keys.allSatisfy { $0 == peers.own || connections[$0] != nil }
+    var rest = asked.isEmpty ? [] : messages[...]
     while !rest.isEmpty {
       var room = Self.questionBytesMax
       let part = rest.prefix { exchange(&room, with: room - $0.byteCount) > 0 }
       rest = rest.dropFirst(part.count)
-      let answers = await peers.ask(.hold(Array(part), turn), of: peers.connected + [peers.own])
-      isOrdered = isOrdered && plane.catalog.nodes.keys.allSatisfy { answers[$0] != nil }
+      let answers = await peers.ask(.hold(Array(part), turn), of: asked)
+      isOrdered = isOrdered && answers.count == asked.count
       for (node, answer) in answers {
         var reader = ByteReader(answer)
         if (try? reader.readBool()) == true { awaited.insert(node) }

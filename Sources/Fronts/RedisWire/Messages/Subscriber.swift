@@ -26,13 +26,19 @@ final class Subscriber: Listener, @unchecked Sendable {
 
   func count(of kind: Channels.Kind) -> Int { counts[kind] ?? 0 }
 
-  func subscribe(to names: ArraySlice<Bytes>, of kind: Channels.Kind, as role: RoleID, in database: Int) throws {
+  nonisolated(nonsending) func subscribe(
+    to names: ArraySlice<Bytes>, of kind: Channels.Kind, as role: RoleID, in database: Int
+  ) async throws {
     grant = (role, database)
     readable = nil
     let wanted = try Self.topics(names, of: kind)
     guard wanted.reduce(byteCount, { $0 + Self.cost(of: $1) }) <= RedisLimits.keptNameBytesMax else {
       throw CommandError("a client's subscriptions may have \(RedisLimits.keptNameBytesMax) bytes")
     }
+    // Publishers have to know of this node before the client has its confirmation, and no message may come before that.
+    let interests = wanted.map(Interest.init)
+    await services.channels.ownInterests.announce(interests)
+    defer { services.channels.ownInterests.remove(interests) }
     for topic in wanted {
       set(topic, isSubscribed: true)
       confirm("subscribe", kind, topic.name)

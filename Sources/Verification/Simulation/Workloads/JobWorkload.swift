@@ -10,7 +10,8 @@ import Values
 /// W-JOBS: many Redis clients on the few keys of one queue.
 ///
 /// A script, or a `MULTI` behind a `WATCH`, reads a counter and adds the next job to a log, a list, a stream and a channel.
-/// Blocking pops and a consumer group take the jobs, and each node has a subscriber.
+/// Blocking pops and a consumer group take the jobs, and each node has a subscriber. Each node also has a reader of the stream that
+/// blocks without a timeout, and must get every job.
 package final class JobWorkload: Workload {
   package let tables: [NewTable] = []
   package let clientCount = 6
@@ -19,6 +20,8 @@ package final class JobWorkload: Workload {
     var ledger = JobLedger()
     /// Of each start of a node.
     var counters: [RedisCounters] = []
+    /// By the same numbers: the last job that the node's reader has got.
+    var readThrough: [Int] = []
     var last: [[Int]] = []
     var tally = (operations: 0, unknown: 0)
 
@@ -85,7 +88,7 @@ package final class JobWorkload: Workload {
     async -> Answer
   {
     let reply = await client.ask { [self, registry = client.registry] core throws(SQLError) in
-      guard let front = registry.front(of: core), let reply = try? await body(front, subscriber(of: front)) else {
+      guard let front = registry.front(of: core), let reply = try? await body(front, subscriber(of: front, core)) else {
         throw SQLError(.cannotConnectNow, "the node has ended")
       }
       return reply
@@ -107,15 +110,26 @@ package final class JobWorkload: Workload {
     return answer
   }
 
-  private func subscriber(of front: RedisFront) -> Int {
+  private func subscriber(of front: RedisFront, _ core: NodeCore) -> Int {
     state.withLock { state in
       if let known = state.counters.firstIndex(where: { $0 === front.counters }) { return known }
       let number = state.counters.count
       state.counters.append(front.counters)
+      state.readThrough.append(0)
+      core.runtime.loops[0].spawn { await self.readStream(as: number, front, core.runtime) }
       front.subscribe(to: "jobs") { [self] tag in
         self.state.withLock { $0.ledger.heard[number, default: []].append(Int(tag) ?? -1) }
       }
       return number
+    }
+  }
+
+  private func readStream(as number: Int, _ front: RedisFront, _ runtime: Runtime) async {
+    while await runtime.sleep(nanoseconds: 100_000_000) {
+      let last = state.withLock { $0.readThrough[number] }
+      let reply = try? await front.execute([["XREAD", "BLOCK", "0", "STREAMS", "stream", "\(last)"]])[0]
+      guard case .aggregate(_, let items)? = reply, let entries = items.last else { continue }
+      state.withLock { $0.readThrough[number] = Self.numbers(in: entries).last ?? last }
     }
   }
 
@@ -185,7 +199,15 @@ package final class JobWorkload: Workload {
       try await registry.front(of: core)?.execute(commands, atomically: true) ?? []
     }
     guard last.count == commands.count else { throw SQLError(.serializationFailure, "the last read failed: \(last)") }
-    state.withLock { $0.last = last.map(Self.numbers) }
+    cluster.world.advance(nanoseconds: 3_000_000_000)
+    let fronts = cluster.members.compactMap(cluster.registry.core).compactMap(cluster.registry.front)
+    state.withLock { state in
+      state.last = last.map(Self.numbers)
+      for (counters, job) in zip(state.counters, state.readThrough) where job < state.last[2].last ?? 0 {
+        guard fronts.contains(where: { $0.counters === counters }) else { continue }
+        state.ledger.failures.append("a blocked reader has missed the job behind \(job)")
+      }
+    }
   }
 
   package func verdict(read: (String) throws -> [Row]?) throws -> String? {

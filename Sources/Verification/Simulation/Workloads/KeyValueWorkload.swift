@@ -10,6 +10,7 @@ import Values
 /// W-KV: Redis commands in batches and in transactions, while the database is created, split and swept.
 ///
 /// Strings and fields of hashes are registers, whose histories must be linearizable. Transfers by `MULTI` must be whole, and happen once.
+/// A value that a tracking client has cached, and of which it has no invalidation, must be the last one.
 package final class KeyValueWorkload: Workload {
   package let tables: [NewTable] = []
   package let clientCount = 5
@@ -19,6 +20,14 @@ package final class KeyValueWorkload: Workload {
     var ledger = TransferLedger()
     var problems: [String] = []
     var last: [RedisReply] = []
+    var caches: [Cache] = []
+  }
+
+  /// Of a client that has read one register.
+  private struct Cache {
+    let register: Int
+    weak var front: RedisFront?
+    var value: RedisReply?
   }
 
   private let operationsPerClient: Int
@@ -107,6 +116,7 @@ package final class KeyValueWorkload: Workload {
       return (register, kinds[Int(client.random(below: UInt64(kinds.count)))])
     }
     let start = client.now
+    if let read = operations.first(where: { $0.kind == .read(nil) }) { await cache(read.register, by: client) }
     let replies: [RedisReply]
     switch await send(operations.map { Self.command($0.kind, on: $0.register) }, by: client) {
     case .answer(let all): replies = all
@@ -120,6 +130,21 @@ package final class KeyValueWorkload: Workload {
       let operation = RegisterOperation(
         fate == .unknown ? kind : told, start: start, end: fate == .unknown ? nil : client.now)
       state.withLock { $0.histories[register, default: []].append(operation) }
+    }
+  }
+
+  private func cache(_ register: Int, by client: SimulatedClient) async {
+    _ = await client.ask { [self, registry = client.registry] core in
+      guard let front = registry.front(of: core) else { return }
+      let place = state.withLock { state in
+        state.caches.append(Cache(register: register, front: front))
+        return state.caches.count - 1
+      }
+      try? await front.track(Self.command(.read(nil), on: register)) { reply in
+        if fate(of: reply) == .acknowledged { state.withLock { $0.caches[place].value = reply } }
+      } invalidate: { [weak self] _ in
+        self?.state.withLock { $0.caches[place].value = nil }
+      }
     }
   }
 
@@ -148,7 +173,15 @@ package final class KeyValueWorkload: Workload {
       return try await registry.front(of: core)?.execute(commands, atomically: true) ?? []
     }
     guard last.count == commands.count else { throw SQLError(.serializationFailure, "the last read failed: \(last)") }
-    state.withLock { $0.last = last }
+    cluster.world.advance(nanoseconds: 3_000_000_000)
+    let fronts = cluster.members.compactMap(cluster.registry.core).compactMap(cluster.registry.front)
+    state.withLock { state in
+      state.last = last
+      for cache in state.caches where fronts.contains(where: { $0 === cache.front }) {
+        guard let value = cache.value, value != last[2 + cache.register] else { continue }
+        state.problems.append("a client still caches \(value) for register \(cache.register)")
+      }
+    }
   }
 
   package func verdict(read: (String) throws -> [Row]?) throws -> String? {

@@ -1,0 +1,129 @@
+import Keys
+import Runtime
+
+/// Which versions of keys one client may have cached. It tells the client when one is outdated, and then forgets that key.
+final class ClientCache: @unchecked Sendable {
+  // `@unchecked`: confined to the client's loop, but for `deliver`.
+
+  /// What a `KeyFollower` has found.
+  enum News: Sendable {
+    /// By a read that began behind all sightings up to a serial number.
+    case versions([(key: TrackedKey, version: Int)], serial: Int)
+    /// For a broadcast.
+    case changed([Bytes], database: Int)
+    /// Any key may have changed.
+    case unknown
+  }
+
+  var options: TrackingOptions
+  let id: Int
+  private(set) var byteCount = 0
+
+  private let loop: any Loop
+  private let followers: [KeyFollower]
+  /// Nil stands for all keys.
+  private let invalidate: ([Bytes]?) -> Void
+  private let mayRead: (Int) -> Bool
+  private var entries: [TrackedKey: (version: Int, serial: Int)] = [:]
+  private var isOpen = true
+  private var runningCount = 0
+  /// Of requests whose replies the client does not have yet. An invalidation has to come behind the reply that it is about.
+  private var unsettled: [Sighting] = []
+  private var held: [News] = []
+
+  init(
+    _ options: TrackingOptions, on loop: any Loop, _ services: RedisServices, mayRead: @escaping (Int) -> Bool,
+    invalidate: @escaping ([Bytes]?) -> Void
+  ) {
+    self.options = options
+    self.loop = loop
+    self.mayRead = mayRead
+    self.invalidate = invalidate
+    id = services.cacheCount.add(1, ordering: .relaxed).newValue
+    followers = services.followers
+  }
+
+  /// A broadcast covers each database that the client has selected or read.
+  func use(database: Int) { if options.isBroadcast { followers[database].add(listener: self) } }
+
+  func close() {
+    isOpen = false
+    forgetAll()
+    for follower in followers { follower.remove(listener: self) }
+  }
+
+  // MARK: The client's requests
+
+  func requestBegan() { runningCount += 1 }
+
+  func requestEnded(with sightings: [Sighting]) {
+    runningCount -= 1
+    unsettled += sightings
+    if unsettled.isEmpty { settle() }
+  }
+
+  /// The client has the replies of all requests that have ended.
+  func settle() {
+    guard isOpen, !unsettled.isEmpty || !held.isEmpty else { return }
+    tell(exchange(&unsettled, with: []).compactMap(outdatedKey))
+    var evicted: [Bytes] = []
+    while byteCount > RedisLimits.keptNameBytesMax {
+      let some = Array(entries.keys.prefix(1 + entries.count / 16))
+      for key in some { forget(key) }
+      evicted += some.map(\.name)
+    }
+    tell(evicted)
+    for news in exchange(&held, with: []) { take(news) }
+  }
+
+  private func outdatedKey(after sighting: Sighting) -> Bytes? {
+    let key = sighting.key
+    guard let entry = entries[key] else {
+      use(database: key.database)
+      guard sighting.replaced == nil, !options.isBroadcast || options.covers(key.name) else { return nil }
+      entries[key] = (sighting.version, followers[key.database].add(key.name, for: self))
+      byteCount += key.byteCount
+      return nil
+    }
+    if entry.version == sighting.version { return nil }
+    forget(key)
+    return options.skipsOwnWrites && entry.version == sighting.replaced ? nil : key.name
+  }
+
+  // MARK: News
+
+  /// From any thread.
+  func deliver(_ news: News) { loop.execute { self.take(news) } }
+
+  private func take(_ news: News) {
+    guard isOpen else { return }
+    switch news {
+    case .versions(let versions, let serial):
+      // The new version may be that of the client's own write, which only its outcome can tell.
+      if options.skipsOwnWrites, runningCount > 0 || !unsettled.isEmpty { return held.append(news) }
+      let outdated = versions.filter { key, version in
+        entries[key].map { $0.serial <= serial && $0.version != version } ?? false
+      }
+      for (key, _) in outdated { forget(key) }
+      tell(outdated.map(\.key.name))
+    case .changed(let names, let database):
+      guard mayRead(database) else { return }
+      let covered = names.filter(options.covers)
+      for name in covered { forget(TrackedKey(database: database, name: name)) }
+      tell(covered)
+    case .unknown:
+      forgetAll()
+      invalidate(nil)
+    }
+  }
+
+  private func tell(_ names: [Bytes]) { if !names.isEmpty { invalidate(names) } }
+
+  private func forget(_ key: TrackedKey) {
+    guard entries.removeValue(forKey: key) != nil else { return }
+    byteCount -= key.byteCount
+    followers[key.database].remove(key.name, for: self)
+  }
+
+  private func forgetAll() { for key in Array(entries.keys) { forget(key) } }
+}
