@@ -103,6 +103,9 @@ final class Dispatcher: Sendable {
           requests.prefix(count), round, as: caller, number: number, waits: stop == .busy, rank: rank)
         services.counters.add(outcome.tally)
         sightings = outcome.sightings
+        for write in sightings where write.replaced != nil {
+          services.followers[write.key.database].tell(of: write, by: caller.cache)
+        }
         if !outcome.replies.isEmpty { return outcome }
         if outcome.stop == .busy || outcome.lack != nil {
           busyCount += 1

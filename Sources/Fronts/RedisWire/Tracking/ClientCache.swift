@@ -7,7 +7,7 @@ final class ClientCache: @unchecked Sendable {
 
   /// What a `KeyFollower` has found.
   enum News: Sendable {
-    /// By a read that began behind all sightings up to a serial number.
+    /// Entries up to a serial number that have another version are outdated. Later ones may be newer than these.
     case versions([(key: TrackedKey, version: Int)], serial: Int)
     /// For a broadcast.
     case changed([Bytes], database: Int)
@@ -108,9 +108,11 @@ final class ClientCache: @unchecked Sendable {
       tell(outdated.map(\.key.name))
     case .changed(let names, let database):
       guard mayRead(database) else { return }
-      let covered = names.filter(options.covers)
-      for name in covered { forget(TrackedKey(database: database, name: name)) }
-      tell(covered)
+      for prefix in options.prefixes {
+        let covered = names.filter { $0.starts(with: prefix) }
+        for name in covered { forget(TrackedKey(database: database, name: name)) }
+        tell(covered)
+      }
     case .unknown:
       forgetAll()
       invalidate(nil)

@@ -28,7 +28,7 @@ final class ClientTracking {
 
   /// For the next request.
   var scope: Sighting.Scope {
-    guard let options = cache?.options else { return .none }
+    guard let options = cache?.options else { return services.followers[identity.database].isRunning ? .writes : .none }
     return (options.isOptIn ? isException : !(options.isOptOut && isException)) ? .all : .writes
   }
 

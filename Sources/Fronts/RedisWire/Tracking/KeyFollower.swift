@@ -36,7 +36,6 @@ final class KeyFollower: Sendable {
     /// Outdated ones stay until their time, or until they are the most.
     var deadlines = Heap<Deadline>()
     var serial = 0
-    var isRunning = false
   }
 
   private let database: Int
@@ -45,6 +44,8 @@ final class KeyFollower: Sendable {
   private let circumstances: Circumstances
   private let loop: any Loop
   private let state = Mutex(State())
+  /// It changes under the lock of the state.
+  private let running = Atomic(false)
 
   private static var pauseNanoseconds: UInt64 { 20_000_000 }
   /// Where a round takes longer, the clients have to drop their whole caches.
@@ -60,13 +61,24 @@ final class KeyFollower: Sendable {
 
   // MARK: Clients
 
+  /// Whether a client caches keys of the database.
+  var isRunning: Bool { running.load(ordering: .relaxed) }
+
+  /// Tells the other clients of a write through this node, so that a pool of connections reads its own writes.
+  func tell(of write: Sighting, by writer: ClientCache?) {
+    let caches = state.withLock { $0.holders[write.key.name]?.caches ?? [:] }
+    for (_, cache) in caches.sorted(by: { $0.key < $1.key }) where cache !== writer {
+      cache.deliver(.versions([(write.key, write.version)], serial: .max))
+    }
+  }
+
   /// - Returns: a serial number, by which the cache tells whether a read began later.
   func add(_ key: Bytes, for cache: ClientCache) -> Int {
     state.withLock { state in
       state.holders[key, default: Holders()].caches[cache.id] = cache
       state.due.insert(key)
       state.serial += 1
-      start(&state)
+      start()
       return state.serial
     }
   }
@@ -81,7 +93,7 @@ final class KeyFollower: Sendable {
   func add(listener: ClientCache) {
     state.withLock { state in
       state.listeners[listener.id] = listener
-      start(&state)
+      start()
     }
   }
 
@@ -91,8 +103,8 @@ final class KeyFollower: Sendable {
 
   private var table: KeyTable? { try? known.table(of: database, in: gateway.catalog) }
 
-  private func start(_ state: inout State) {
-    if exchange(&state.isRunning, with: true) { return }
+  private func start() {
+    if running.exchange(true, ordering: .relaxed) { return }
     let time = circumstances.clock.now()
     let storage = table?.relation.storage
     loop.spawn { await self.run(since: time, in: storage) }
@@ -122,8 +134,10 @@ final class KeyFollower: Sendable {
 
   private func goesOn() -> Bool {
     state.withLock { state in
-      if state.holders.isEmpty, state.listeners.isEmpty { state = State(serial: state.serial) }
-      return state.isRunning
+      guard state.holders.isEmpty, state.listeners.isEmpty else { return true }
+      state = State(serial: state.serial)
+      running.store(false, ordering: .relaxed)
+      return false
     }
   }
 

@@ -1,6 +1,6 @@
 import Coding
 
-/// The version of a key that a command of a tracking client has read or written. A key that does not exist has version 0.
+/// The version of a key that a command has read or written, for the caches of clients. A key that does not exist has version 0.
 package struct Sighting: Sendable {
   /// Which commands of a request leave sightings.
   package enum Scope: UInt8, Sendable {
@@ -21,8 +21,10 @@ package struct Sighting: Sendable {
   }
 
   init(from reader: inout ByteReader) throws(CodingError) {
+    let database = Int(try reader.readByte())
+    guard database < RedisLimits.databaseCount else { throw .malformed(what: "database of a sighting") }
     try self.init(
-      database: Int(reader.readByte()), key: reader.readBytes(),
+      database: database, key: reader.readBytes(),
       version: Int(truncatingIfNeeded: reader.readFixed() as UInt64),
       replaced: reader.readOptional { r throws(CodingError) in Int(truncatingIfNeeded: try r.readFixed() as UInt64) })
   }

@@ -45,6 +45,9 @@ extension ClusterTests {
       try expectInvalidation("[missing]")
       try redis.sql.execute("SELECT kv0.set('c', '3')")
       try expectInvalidation("[c]")
+      try client.expect("MGET a b => [2 3]")
+      try redis.client(2).expect("SET b 4 => OK")
+      try expectInvalidation("[b]")
 
       try client.expect("CLIENT TRACKING OFF => OK\nCLIENT TRACKING ON REDIRECT \(id) BCAST PREFIX user: => OK")
       try writer.expect("SET a 3 => OK\nHSET user:1 name x => 1")
