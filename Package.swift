@@ -119,10 +119,11 @@ let libraries: [Target] = [
     ]),
   .target(
     name: "CICU", path: "Sources/Base/C/CICU", linkerSettings: [.linkedLibrary("icui18n"), .linkedLibrary("icuuc")]),
-  // Lua and its two libraries are linked statically, so the package depends on none of them.
+  // Lua and its two libraries are linked statically, so the package depends on none of them. `string_table.c` replaces a function of Lua.
   .target(
     name: "CLua", path: "Sources/Base/C/CLua",
-    linkerSettings: [":liblua5.1-cjson.a", ":liblua5.1-bitop.a", ":liblua5.1.a"].map { .linkedLibrary($0) }),
+    linkerSettings: [":liblua5.1-cjson.a", ":liblua5.1-bitop.a", ":liblua5.1.a"].map { .linkedLibrary($0) }
+      + [.unsafeFlags(["-Xlinker", "--wrap=luaS_newlstr"])]),
   // Optimized in a debug build, too: tests train indexes.
   .target(name: "CVectors", path: "Sources/Base/C/CVectors", cSettings: [.unsafeFlags(["-O3", "-fno-math-errno"])]),
   .target(name: "CTasks", path: "Sources/Base/C/CTasks"),
@@ -434,7 +435,7 @@ let suites: [Target] = [
     "Fronts/PostgresWireTests",
     ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),
   suite("Fronts/RedisFilesTests", ["RedisFiles", "TestSupport"], exclude: ["Samples"]),
-  suite("Fronts/RedisWireTests", ["RedisWire", "Tablet", "TestSupport", nio]),
+  suite("Fronts/RedisWireTests", ["CLua", "RedisWire", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Fronts/SubscriptionsTests", ["Keys", "Schema", "Subscriptions", "TestSupport", "Values"]),
   suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server", "SessionState"]),
