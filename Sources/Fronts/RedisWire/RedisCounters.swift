@@ -6,7 +6,7 @@ package final class RedisCounters: Sendable {
     case connections, acceptedConnections, refusedConnections, protocolViolations, blockedClients, droppedSubscribers
     case commands, batches, transactions, unknownOutcomes, sweptRows
     case reruns, unorderedMessages, hits, misses, expiredKeys, errors, inputBytes, outputBytes
-    case readRows, readBytes
+    case reads, readRows, readBytes
   }
 
   private final class Count: Sendable { let value = Atomic(0) }
@@ -22,6 +22,7 @@ package final class RedisCounters: Sendable {
   }
 
   func addRead(rows: Int, bytes: Int) {
+    add(.reads)
     add(.readRows, rows)
     add(.readBytes, bytes)
   }

@@ -45,6 +45,7 @@ struct KeyValueService: Sendable {
     case .errors: ("apus_kv_errors_total", "Error replies to Redis clients.")
     case .inputBytes: ("apus_kv_received_bytes_total", "Bytes from Redis clients.")
     case .outputBytes: ("apus_kv_sent_bytes_total", "Bytes to Redis clients.")
+    case .reads: ("apus_kv_reads_total", "Batches, pages and lookups in which commands have read rows on this node.")
     case .readRows: ("apus_kv_read_rows_total", "Rows that commands have read on this node.")
     case .readBytes: ("apus_kv_read_bytes_total", "An estimate of the bytes that commands have read on this node.")
     case .sweptRows: ("apus_kv_swept_rows_total", "Expired keys and members of deleted collections that were removed.")

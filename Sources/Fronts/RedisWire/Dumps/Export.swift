@@ -3,7 +3,7 @@ import RedisFiles
 import Schema
 import Values
 
-/// Answers `SYNC` with an RDB file of one snapshot. It takes no lock, and holds a page of rows at a time.
+/// Answers `SYNC` with an RDB file of one snapshot. It takes no lock, and holds a few pages of rows at a time.
 final class Export {
   /// What `REPLCONF` has asked for.
   struct Options {
@@ -31,9 +31,11 @@ final class Export {
   private let services: RedisServices
   private let rows: FetchedRows
   private let fetcher: RowFetcher
+  private let ahead: ReadAhead
   private let space: Keyspace
   private let writer = RDBWriter()
 
+  private static var renamedKeysMax: Int { 256 }
   private static var noReplicas: CommandError { .unsupported("a Redis as a replica of Apus") }
 
   init(to socket: ClientSocket, _ services: RedisServices) {
@@ -41,7 +43,8 @@ final class Export {
     self.services = services
     rows = FetchedRows(within: services.runtime.memory, locks: false)
     fetcher = RowFetcher(services, into: rows)
-    space = Keyspace(over: rows, now: 0, seed: 0)
+    ahead = ReadAhead(before: rows)
+    space = Keyspace(over: ahead, now: 0, seed: 0)
   }
 
   /// The connection has to end afterwards: only that tells the client that a file has broken off.
@@ -95,21 +98,69 @@ final class Export {
     await socket.awaitRoom()
   }
 
+  /// The members of a key follow its head, so one page has many small collections whole.
   private func writeKeys(of table: KeyTable) async throws {
     writer.select(database: table.database)
     var range = table.relation.wholeRange
     while true {
-      try await fetcher.fetch(PageQuery(table: table, range: range, limit: 1_000))
-      guard let page = rows.nextPage.take(), let last = page.rows.last else { return }
-      for row in page.rows where row.isHead {
-        let head = Head(row.bytes(.key), at: [], in: table, row: row, now: space.now)
-        if head.exists {
-          try await perform(in: table, KeyDump(head: head, space: space, writer: writer, isForFile: true).write)
-        }
-      }
+      let page = try await read(PageQuery(table: table, range: range))
+      guard let last = page.rows.last else { return }
+      var end = page.rows.count
+      // Where the page has only a few rows of its last key, the next page begins with that key.
+      if !page.isLast, let place = page.rows.suffix(end / 4).lastIndex(where: \.isHead) { end = place }
+      let isCut = end < page.rows.count
+      try await writeKeys(in: page.rows[..<end], isComplete: page.isLast || isCut, of: table)
       if page.isLast { return }
-      range.lower = try table.range(of: last.bytes(.key), generation: last.integer(.generation) ?? 0).upper
+      range.lower =
+        isCut
+        ? try table.documentKey(for: page.rows[end])
+        : try table.range(of: last.bytes(.key), generation: last.integer(.generation) ?? 0).upper
     }
+  }
+
+  /// - Parameter isComplete: whether the last key has no members behind the rows.
+  private func writeKeys(in rows: ArraySlice<Row>, isComplete: Bool, of table: KeyTable) async throws {
+    let starts = rows.indices.filter { rows[$0].isHead }
+    var renamed: [Head] = []
+    for (start, end) in zip(starts, starts.dropFirst() + [rows.endIndex]) {
+      let head = Head(rows[start].bytes(.key), at: [], in: table, row: rows[start], now: space.now)
+      guard head.exists else { continue }
+      if head.formerKey == nil {
+        try await write(head, from: rows[start + 1..<end], isComplete: isComplete || end < rows.endIndex)
+      } else {
+        renamed.append(head)
+      }
+    }
+    try await writeKeys(renamed: renamed, of: table)
+  }
+
+  /// Their members lie under their former names. One request reads those of many keys.
+  private func writeKeys(renamed heads: [Head], of table: KeyTable) async throws {
+    let all = try heads.map { (head: $0, range: try table.range(of: $0.keyOfMembers, generation: $0.generation)) }
+    var rest = all.sorted { KeyRange.isLess($0.range.lower, $1.range.lower) }[...]
+    while !rest.isEmpty {
+      let asked = rest.prefix(Self.renamedKeysMax)
+      let page = try await read(PageQuery(table: table, range: table.relation.wholeRange, parts: asked.map(\.range)))
+      let lastKey = try page.rows.last.map(table.documentKey(for:)) ?? []
+      for (head, range) in asked {
+        let isComplete = page.isLast || !KeyRange.isLess(lastKey, range.upper)
+        try await write(head, from: page.rows[...], isComplete: isComplete)
+        rest.removeFirst()
+        if !isComplete { break }
+      }
+    }
+  }
+
+  private func write(_ head: Head, from members: ArraySlice<Row>, isComplete: Bool) async throws {
+    ahead.offer(members, isComplete: isComplete)
+    defer { ahead.clear() }
+    try await perform(in: head.table, KeyDump(head: head, space: space, writer: writer, isForFile: true).write)
+  }
+
+  /// The fetcher bounds the rows and the bytes of a page.
+  private func read(_ query: PageQuery) async throws -> Page {
+    try await fetcher.fetch(query)
+    return rows.nextPage.take() ?? Page(rows: [], isLast: true)
   }
 
   /// The file's bytes leave between the work's starts.
