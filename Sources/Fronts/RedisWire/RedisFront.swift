@@ -62,7 +62,8 @@ package final class RedisFront: Sendable {
         let table = try? KeyTable(relation, database: database, in: catalog)
       else { return nil }
       let objects = catalog.objects(in: name)
-      guard DatabaseDefinition(of: database).isUntouched(schema, with: objects) else { return nil }
+      let global = database == RedisLimits.functionDatabase ? catalog.globalTablespace : nil
+      guard DatabaseDefinition(of: database).isUntouched(schema, with: objects, orIn: global) else { return nil }
       return ([schema.id] + objects.map(\.id), table.anyKey)
     }
   }

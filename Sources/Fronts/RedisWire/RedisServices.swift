@@ -32,6 +32,7 @@ final class RedisServices: Sendable {
   let scriptThreads: ScriptThreads
   /// As this node has last read them.
   let libraries = Mutex(FunctionStore.Contents())
+  let functionPlacement = FunctionPlacement()
   /// Where clients reach this node; empty without a port.
   let advertised = Mutex("")
 

@@ -5,7 +5,7 @@ import Synchronization
 import Values
 
 /// The cluster's libraries. They lie in two strings of a database that no client can select: the payload of `FUNCTION DUMP`, and its SHA-1.
-/// A node keeps them compiled, and reads the digest before each use.
+/// A node keeps them compiled, and reads the digest before each use. With several regions it has its own replica for that (`FunctionPlacement`).
 struct FunctionStore {
   struct Contents: Sendable {
     private(set) var libraries: [Library] = []
@@ -50,10 +50,9 @@ struct FunctionStore {
   private static let payloadKey = Bytes(text: "libraries")
   private static let digestKey = Bytes(text: "digest")
 
-  /// `key digest`: null where the digest is the stored one; else that, and the sources.
-  private static let read = Command.read("*libraries", 3) { args, space in
-    let digest = try space.string(of: try space.head(digestKey))
-    return digest == args.all[2] ? .null : .bulks([digest] + (try sources(in: space)))
+  /// `key`: the digest, and the sources.
+  private static let read = Command.read("*libraries", 2) { _, space in
+    .bulks([try space.string(of: try space.head(digestKey))] + (try sources(in: space)))
   }
 
   /// `key key old new payload`: whether the old digest was the stored one, and is replaced.
@@ -84,20 +83,31 @@ struct FunctionStore {
     CommandError("all libraries together may have \(RedisLimits.valueBytesMax) bytes")
   }
 
+  private func table() throws -> KeyTable? {
+    try services.databases.known.table(of: RedisLimits.functionDatabase, in: services.plane.catalog)
+  }
+
   func current() async throws -> Contents {
     try await services.plane.requireCurrentCatalog(deadline: nil)
-    guard try services.databases.known.table(of: RedisLimits.functionDatabase, in: services.plane.catalog) != nil else {
-      return Contents()
-    }
+    guard let table = try table() else { return Contents() }
+    services.functionPlacement.check(table, services, on: loop)
+    let digest = try await storedDigest(in: table)
     let known = services.libraries.withLock { $0 }
-    guard case .aggregate(_, let items) = try await run(Self.read, [Self.digestKey, known.digest], as: .superuser)
-    else {
-      return known
+    if digest == known.digest { return known }
+    guard case .aggregate(_, let items) = try await run(Self.read, [Self.digestKey], as: .superuser) else {
+      throw SQLError(.internalError, "the libraries are no list")
     }
     let strings: [Bytes] = items.compactMap { if case .bulk(let bytes) = $0 { bytes } else { nil } }
     let contents = try Contents(try await compile(Array(strings.dropFirst())), digest: strings[0])
     services.libraries.withLock { $0 = contents }
     return contents
+  }
+
+  /// A read of one row sees every acknowledged write, and needs no transaction, whose snapshot would wait for the clocks of all regions.
+  private func storedDigest(in table: KeyTable) async throws -> Bytes {
+    let key = try table.documentKey(of: Self.digestKey)
+    let row = try await services.plane.read(table.read(.points([key])), deadline: nil).next()?.first
+    return Head(Self.digestKey, at: key, in: table, row: row, now: services.circumstances.milliseconds).value
   }
 
   /// The requests as a batch has them: each function's name stands behind the digest of the current libraries.
@@ -148,7 +158,10 @@ struct FunctionStore {
         guard payload.count <= RedisLimits.valueBytesMax else { throw Self.tooLarge }
         let arguments = [Self.digestKey, Self.payloadKey, old.digest, new.digest, payload]
         if try await run(Self.replace, arguments, as: caller) == .flag(true) {
-          return services.libraries.withLock { $0 = new }
+          services.libraries.withLock { $0 = new }
+          // The first library has created the table.
+          if let table = try? table() { services.functionPlacement.check(table, services, on: loop) }
+          return
         }
       } catch let error as SQLError where error.isTransient {
         await loop.sleep(nanoseconds: 20_000_000)

@@ -1,3 +1,4 @@
+import Keys
 import Schema
 
 /// The SQL that creates a numbered database: its schema, its table, and the views and functions for SQL clients.
@@ -19,7 +20,8 @@ struct DatabaseDefinition {
   private var writes: ViewWrites { ViewWrites(schema: schema) }
 
   /// Whether a schema is as the text has left it, so that dropping it loses nothing of a user's.
-  func isUntouched(_ schema: TableDescriptor, with objects: [TableDescriptor]) -> Bool {
+  /// - Parameter tablespace: another one into which Apus itself may have moved the table.
+  func isUntouched(_ schema: TableDescriptor, with objects: [TableDescriptor], orIn tablespace: TableID?) -> Bool {
     // Ids ascend, so an object that a user has created, also in the place of a dropped one, comes last.
     let objects = objects.sorted { $0.id < $1.id }
     let later: [String?] = (lockedReaders + [writes.function]).map(\.body)
@@ -33,7 +35,7 @@ struct DatabaseDefinition {
         $0.version == 1 + $0.triggers.count { $0.name == ViewWrites.name }
       }
       && table.traits.policies.isEmpty && table.columns.allSatisfy { $0.defaultValue == nil }
-      && table.tablespace == schema.tablespace
+      && [schema.tablespace, tablespace].contains(table.tablespace)
   }
 
   // MARK: Chunks and origins

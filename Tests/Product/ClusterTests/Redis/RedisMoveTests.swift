@@ -116,10 +116,10 @@ extension ClusterTests {
           == .error("ERR Function add already exists"))
       try caller.expect(
         "FCALL add 1 n 2 => 2\nFCALL_RO add 1 n 2 => !ERR\nFLUSHALL => OK\nFCALL_RO bytes 0 => [256 ab -3 14]")
-      try Wait.until("a call's only transaction reads the libraries") {
+      try Wait.until("a call takes no transaction") {
         let before = try #require(try redis.metric("transactions_total", of: 3))
         try caller.expect("FCALL add 1 other 0 => 0")
-        return try redis.metric("transactions_total", of: 3) == before + 1
+        return try redis.metric("transactions_total", of: 3) == before
       }
       try loader.require("FUNCTION", "LOAD", "REPLACE", library.replacing("incrby", with: "decrby"))
       try redis.sql.execute(
