@@ -11,6 +11,7 @@ sql_host: 127.0.0.1            # for SQL clients; without certificates, only tho
 sql_port: 5433
 kv_host: ""                    # for Redis clients, if not sql_host
 kv_port: 0                     # 0: no such port
+kv_sentinel_port: 0            # for clients that want a Redis Sentinel to have a port of its own; 0: no such port
 rpc_host: 127.0.0.1            # for other nodes
 rpc_port: 7433
 http_host: 127.0.0.1           # for /livez, /readyz, /metrics and /status
@@ -19,6 +20,7 @@ sql_advertise: ""              # where others reach each of these ports, as host
 rpc_advertise: ""              # behind a port mapping, under a name, or with 0.0.0.0 or "::" as the host
 http_advertise: ""
 kv_advertise: ""
+kv_sentinel_advertise: ""
 kv_master_names: mymaster,apus # what clients of Redis Sentinel may call the cluster
 members: ""                    # all nodes as "1=host:port,2=[::1]:port", the same on every node; empty: this node alone
 join: ""                       # in place of node, cluster and members: host:rpc_port of a node of a cluster to join

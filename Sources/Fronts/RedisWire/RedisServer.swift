@@ -10,7 +10,7 @@ import SessionState
 import Synchronization
 import Traces
 
-/// Accepts Redis clients on one port.
+/// Accepts Redis clients on the Redis port, and perhaps on a sentinel port.
 package final class RedisServer: Sendable {
   package struct Settings: Sendable {
     package var address: Address
@@ -45,6 +45,7 @@ package final class RedisServer: Sendable {
   /// Simulated loops have no sockets.
   package struct NotARealLoop: Error {}
 
+  /// Of the Redis port.
   private let state: ServerState
   private let listeners = Mutex<[any Channel]>([])
 
@@ -54,16 +55,27 @@ package final class RedisServer: Sendable {
 
   /// - Throws: what the system says where it cannot bind.
   package static func start(_ front: RedisFront, settings: Settings) async throws -> RedisServer {
-    let server = RedisServer(ServerState(front, settings))
+    let sentinel = Sentinel(front.services, settings)
+    let state = ServerState(front, settings, sentinel, as: .standalone, at: settings.address)
+    let server = RedisServer(state)
     let isShared = front.dispatchers.count > 1
     // Each loop listens for itself. Sharing would also let a second server have the port; a listener that does not share finds out.
-    if isShared { try await server.listen(for: front.dispatchers[0], isShared: false).close().get() }
+    if isShared { try await server.listen(for: front.dispatchers[0], on: state, isShared: false).close().get() }
     for dispatcher in front.dispatchers {
-      let listener = try await server.listen(for: dispatcher, isShared: isShared)
+      let listener = try await server.listen(for: dispatcher, on: state, isShared: isShared)
       server.listeners.withLock { $0.append(listener) }
     }
     server.tick(after: 0)
     return server
+  }
+
+  /// Opens a port that says it is a sentinel. Its clients ask little, so one loop serves them.
+  /// - Throws: what the system says where it cannot bind.
+  package func openSentinelPort(of front: RedisFront, at address: Address, advertised: Address) async throws {
+    let port = ServerState(front, state.settings, state.sentinel, as: .sentinel, at: address)
+    let listener = try await listen(for: front.dispatchers[0], on: port, isShared: false)
+    listeners.withLock { $0.append(listener) }
+    state.services.advertised.withLock { $0[.sentinel] = advertised }
   }
 
   /// Once a second, until the server stops: measures the rate of commands, and ends the clients of dropped roles.
@@ -82,7 +94,7 @@ package final class RedisServer: Sendable {
     }
   }
 
-  private func listen(for dispatcher: Dispatcher, isShared: Bool) async throws -> any Channel {
+  private func listen(for dispatcher: Dispatcher, on port: ServerState, isShared: Bool) async throws -> any Channel {
     guard let loop = dispatcher.loop as? NIOLoop else { throw NotARealLoop() }
     return try await ServerBootstrap(group: loop.eventLoop)
       .serverChannelOption(.backlog, value: 1024)
@@ -94,13 +106,13 @@ package final class RedisServer: Sendable {
       .childChannelOption(.maxMessagesPerRead, value: 1)
       .childChannelOption(.writeBufferWaterMark, value: .init(low: 64 << 10, high: 256 << 10))
       .childChannelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture { try self.accept(channel, for: dispatcher) }
+        channel.eventLoop.makeCompletedFuture { try self.accept(channel, for: dispatcher, on: port) }
       }
-      .bind(host: state.settings.address.host, port: state.settings.address.port).get()
+      .bind(host: port.address.host, port: port.address.port).get()
   }
 
   /// On the channel's loop.
-  private func accept(_ channel: any Channel, for dispatcher: Dispatcher) throws {
+  private func accept(_ channel: any Channel, for dispatcher: Dispatcher, on port: ServerState) throws {
     let (services, clients, loop) = (state.services, state.clients, dispatcher.loop)
     let tls = state.settings.gatekeeper.map { gatekeeper in TLSHandler(server: { gatekeeper.accept(.sql) }) }
     let socket = ClientSocket(channel, tls: tls, on: loop, memory: services.runtime.memory, services.counters)
@@ -122,7 +134,7 @@ package final class RedisServer: Sendable {
     }
     services.counters.add(.acceptedConnections)
     services.counters.add(.connections)
-    let session = ClientSession(socket, ClientIdentity(id: id, socket, state), state, dispatcher)
+    let session = ClientSession(socket, ClientIdentity(id: id, socket, port), port, dispatcher)
     let timer = loop.schedule(after: Self.loginNanoseconds) { if clients.isStranger(id) { socket.abort() } }
     loop.spawn {
       await session.run()
@@ -156,6 +168,8 @@ package final class RedisServer: Sendable {
 final class ServerState: Sendable {
   let services: RedisServices
   let settings: RedisServer.Settings
+  let mode: PortMode
+  let address: Address
   var clients: ClientList { services.clients }
   let census = SharedCensus()
   let commandRate = Mutex((perSecond: 0, count: 0))
@@ -168,9 +182,13 @@ final class ServerState: Sendable {
   let started: UInt64
   private let node: NodeCore
 
-  init(_ front: RedisFront, _ settings: RedisServer.Settings) {
+  init(
+    _ front: RedisFront, _ settings: RedisServer.Settings, _ sentinel: Sentinel, as mode: PortMode, at address: Address
+  ) {
     (services, node, self.settings) = (front.services, front.node, settings)
-    sentinel = Sentinel(services, settings)
+    self.sentinel = sentinel
+    self.mode = mode
+    self.address = address
     started = services.runtime.clock.monotonicNanoseconds()
     meters = services.runtime.loops.map { CommandMeter(settings.sessions.statements.meter(of: $0)) }
   }

@@ -33,8 +33,8 @@ final class RedisServices: Sendable {
   /// As this node has last read them.
   let libraries = Mutex(FunctionStore.Contents())
   let functionPlacement = FunctionPlacement()
-  /// Where clients reach this node; empty without a port.
-  let advertised = Mutex("")
+  /// Where clients reach the ports that this node has.
+  let advertised = Mutex<[PortMode: Address]>([:])
 
   init(on node: NodeCore, define: @escaping @Sendable (String) async throws -> Void) {
     (plane, runtime) = (node.gateway, node.runtime)

@@ -236,6 +236,13 @@ package final class ApusNode: Sendable {
     let keyValues = try await listening(for: "Redis clients", setting: "kv_port", on: redis.address) {
       try await KeyValueService(on: node, sessions: sessions, settings: redis)
     }
+    if configuration.kvSentinelPort != 0 {
+      let address = Address(host: redis.address.host, port: configuration.kvSentinelPort)
+      try await listening(for: "Sentinel's clients", setting: "kv_sentinel_port", on: address) {
+        try await keyValues.openSentinelPort(
+          at: address, advertised: configuration.advertisedSentinelAddress(beside: redis.advertised))
+      }
+    }
     SessionServices.serve(sessions.registry, of: sql, on: node)
     subscriptions.start(sessions, sql.cancelKeys)
     let upkeep = Upkeep(on: node, sessions: sessions) { [keys = sql.cancelKeys, runtime] in

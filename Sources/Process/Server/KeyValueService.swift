@@ -16,6 +16,10 @@ struct KeyValueService: Sendable {
     front.startSweeping()
   }
 
+  func openSentinelPort(at address: Address, advertised: Address) async throws {
+    try await server?.openSentinelPort(of: front, at: address, advertised: advertised)
+  }
+
   func stop() async {
     await server?.stop()
     front.stop()

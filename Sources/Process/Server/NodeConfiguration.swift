@@ -28,6 +28,9 @@ package struct NodeConfiguration: Sendable, Equatable {
   /// 0 for none.
   package var kvPort = 0
   package var kvAdvertise = ""
+  /// 0 for none.
+  package var kvSentinelPort = 0
+  package var kvSentinelAdvertise = ""
   package var kvMasterNames = ["mymaster", "apus"]
   package var rpcHost = "127.0.0.1"
   package var rpcPort = 7433
@@ -137,6 +140,12 @@ extension NodeConfiguration {
     optional("kv_host", "The address for Redis clients, if not sql_host.") { $0.kvHost = Address.host($1) },
     number("kv_port", "The port for Redis clients; 0 for none.", 0...65535) { $0.kvPort = $1 },
     optional("kv_advertise", "Where Sentinel's clients reach kv_port, as host or host:port.") { $0.kvAdvertise = $1 },
+    number("kv_sentinel_port", "A port that says it is a Redis Sentinel; 0 for none.", 0...65535) {
+      $0.kvSentinelPort = $1
+    },
+    optional("kv_sentinel_advertise", "Where clients reach kv_sentinel_port, as host or host:port.") {
+      $0.kvSentinelAdvertise = $1
+    },
     optional("kv_master_names", "The masters that Sentinel's clients may ask for, with commas between them.") {
       $0.kvMasterNames = $1.split { $0 == "," || $0.isWhitespace }.map(String.init)
     },
@@ -390,8 +399,14 @@ extension NodeConfiguration {
       throw ConfigurationError("previous_encryption_key is set, and encryption_key is not; to decrypt, set it to none")
     }
     _ = try linkDelaysNanoseconds()
-    for (name, text) in [("sql", sqlAdvertise), ("rpc", rpcAdvertise), ("http", httpAdvertise), ("kv", kvAdvertise)]
-    where !text.isEmpty {
+    guard kvSentinelPort == 0 || kvPort != 0 else {
+      throw ConfigurationError("kv_sentinel_port is set, and kv_port is not; a sentinel names that port as its master")
+    }
+    let advertised = [
+      ("sql", sqlAdvertise), ("rpc", rpcAdvertise), ("http", httpAdvertise), ("kv", kvAdvertise),
+      ("kv_sentinel", kvSentinelAdvertise),
+    ]
+    for (name, text) in advertised where !text.isEmpty {
       guard Self.address(text, port: 1)?.isWildcard == false else {
         throw ConfigurationError(
           "\(name)_advertise is \"\(text)\"; a host or host:port is expected, at which others reach this node")
@@ -423,6 +438,11 @@ extension NodeConfiguration {
   package func advertisedKeyValueAddress(sql: Address, rpc: Address) -> Address {
     let known = [kvHost, sql.host].map { Address(host: $0, port: kvPort) }.first { !$0.host.isEmpty && !$0.isWildcard }
     return Self.address(kvAdvertise, port: kvPort) ?? known ?? Address(host: rpc.host, port: kvPort)
+  }
+
+  /// What other sentinels say of this one: `kv_sentinel_advertise`, or else the host that the node names for `kv_port`.
+  package func advertisedSentinelAddress(beside master: Address) -> Address {
+    Self.address(kvSentinelAdvertise, port: kvSentinelPort) ?? Address(host: master.host, port: kvSentinelPort)
   }
 
   package var clusterID: ClusterID? {

@@ -54,6 +54,7 @@ struct NodeConfigurationTests {
       ("members:\n\t- 1=a:1", "indent with blanks"), ("members:\n  - {1: a}", "must be a value or a list of values"),
       ("join: [::1]:5433", "an IPv6 address needs quotes"), ("members: 1=[::1:7433", "each member is number=host:port"),
       ("rpc_advertise: 0.0.0.0", "at which others reach this node"), ("sql_advertise: a:b", "host:port is expected"),
+      ("kv_sentinel_port: 26379", "and kv_port is not"), ("kv_sentinel_advertise: a:b", "kv_sentinel_advertise is"),
     ])
   func mistake(text: String, message: String) {
     let error = #expect(throws: ConfigurationError.self) { try load(text) }

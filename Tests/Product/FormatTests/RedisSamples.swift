@@ -48,7 +48,8 @@ extension Sample {
       ("shard subscriptions", .shardSubscriptions),
       ("hold", .hold(messages, turn)), ("close", .close(turn)), ("release", .release(through: turn)),
       ("clients", .clients(command: [[97], [98]], role: .superuser, id: 5)),
-      ("forget scripts", .forgetScripts), ("address", .address), ("follow", .follow(by: NodeID(2))),
+      ("forget scripts", .forgetScripts), ("address", .address), ("sentinel address", .sentinelAddress),
+      ("follow", .follow(by: NodeID(2))),
       ("interests", .interests(InterestUpdate(node: NodeID(2), time: 9, previous: 7, added: [1, 2], removed: [3]))),
     ]
     func payload(_ sources: [[UInt8]]) -> [UInt8] {

@@ -176,7 +176,7 @@ final class ClientIdentity {
     publish()
     let items: [(String, Reply)] = [
       ("server", .text("redis")), ("version", .text(ServerCommands.redisVersion)), ("proto", .integer(version)),
-      ("id", .integer(id)), ("mode", .text("standalone")),
+      ("id", .integer(id)), ("mode", .text(server.mode.rawValue)),
       ("role", .text(server.services.plane.catalog.isStandby ? "replica" : "master")), ("modules", .array([])),
     ]
     return .map(items.flatMap { [.text($0.0), $0.1] })

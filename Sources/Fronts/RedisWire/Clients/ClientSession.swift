@@ -96,6 +96,7 @@ final class ClientSession: @unchecked Sendable {
     let call: Call
     do {
       call = Call(try CommandTable.command(for: arguments), arguments, in: identity.database)
+      try server.mode.require(call.command)
       var own: SessionCommand?
       if case .session(let command) = call.command.action { own = command }
       if !identity.isServed, own?.runsBeforeLogin != true { try await identity.requireLogin() }

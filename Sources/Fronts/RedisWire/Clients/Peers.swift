@@ -17,6 +17,8 @@ package final class Peers: Sendable {
     case forgetScripts
     /// Where clients reach the node, as `host:port`.
     case address
+    /// The same of its sentinel port; empty where it has none. From cluster version 14 on.
+    case sentinelAddress
     case shardSubscriptions
     /// The steps of `MessageOrder`.
     case hold([Publication], MessageOrder.Turn)
@@ -104,6 +106,7 @@ extension Peers.Question {
       writer.write(digest)
     case .forgetScripts: writer.write(5 as UInt8)
     case .address: writer.write(20 as UInt8)
+    case .sentinelAddress: writer.write(21 as UInt8)
     case .shardSubscriptions: writer.write(7 as UInt8)
     case .hold(let messages, let turn):
       writer.write(8 as UInt8)
@@ -148,6 +151,7 @@ extension Peers.Question {
     case 4: self = .script(digest: try reader.readString())
     case 5: self = .forgetScripts
     case 20: self = .address
+    case 21: self = .sentinelAddress
     case 7: self = .shardSubscriptions
     case 8:
       let messages = try reader.readArray { r throws(CodingError) in try Publication(from: &r) }
@@ -180,7 +184,8 @@ extension RedisServices {
     case .follow(let node): channels.ownInterests.add(follower: node)
     case .interests(let update): return [channels.peerInterests.take(update) ? 1 : 0]
     case .forgetScripts: scripts.forgetOwn()
-    case .address: return Bytes(text: advertised.withLock { $0 })
+    case .address: return Bytes(text: advertised.withLock { $0[.standalone] }?.description ?? "")
+    case .sentinelAddress: return Bytes(text: advertised.withLock { $0[.sentinel] }?.description ?? "")
     case .ready(let keys): peers.loop.spawn { await self.blocked.serve(keys) }
     }
     return []

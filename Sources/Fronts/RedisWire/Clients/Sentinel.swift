@@ -11,18 +11,31 @@ final class Sentinel: Sendable {
   private let names: [String]
   private let watch = Mutex<Task<Void, Never>?>(nil)
 
+  /// From here on nodes answer the question for their sentinel port.
+  private static var portsVersion: UInt32 { 14 }
   private static let switchChannel = Bytes(text: "+switch-master")
 
   init(_ services: RedisServices, _ settings: RedisServer.Settings) {
     self.services = services
     address = settings.advertised
     names = settings.masterNames
-    services.advertised.withLock { $0 = "\(settings.advertised)" }
+    services.advertised.withLock { $0[.standalone] = settings.advertised }
   }
 
   func stop() { watch.withLock { $0 }?.cancel() }
 
-  func reply(to args: inout Arguments) async throws -> Reply {
+  /// `ROLE` on the sentinel port.
+  var role: Reply { .array([.text("sentinel"), .array(names.map(Reply.text))]) }
+
+  /// That section of `INFO`, on the sentinel port.
+  func infoLines() async -> [String] {
+    let facts = "status=\(await serves() ? "ok" : "odown"),address=\(address),slaves=0"
+    return ["sentinel_masters:\(names.count)", "sentinel_tilt:0"]
+      + names.enumerated().map { "master\($0):name=\($1),\(facts),sentinels=\(services.plane.catalog.nodes.count)" }
+  }
+
+  /// - Parameter port: that the client has asked. The other sentinels are the ports of the same mode, since a client may refuse a mixture.
+  func reply(to args: inout Arguments, on port: PortMode) async throws -> Reply {
     startWatching()
     let word = try args.next()
     let name = args.all.last?.text ?? ""
@@ -31,13 +44,13 @@ final class Sentinel: Sendable {
       guard names.contains(name), await serves() else { return .nullArray }
       return .array([.text(address.host), .text("\(address.port)")])
     case ("masters", 0): return .array(await masters(names))
-    case ("myid", 0): return .text(Self.id(of: address))
+    case ("myid", 0): return .text(Self.id(of: services.advertised.withLock { $0[port] } ?? address))
     case (let known, let count) where ["master", "sentinels", "replicas", "slaves"].contains(known):
       guard count == 1 else { throw CommandError.arity("sentinel|\(known)") }
       guard names.contains(name) else { throw CommandError("No such master with that name") }
       if known == "master" { return await masters([name])[0] }
       return .array(
-        known == "sentinels" ? await others().map { Self.card(Self.id(of: $0), $0, flags: "sentinel") } : [])
+        known == "sentinels" ? await others(port).map { Self.card(Self.id(of: $0), $0, flags: "sentinel") } : [])
     case ("get-master-addr-by-name", _), ("masters", _), ("myid", _):
       throw CommandError.arity("sentinel|\(word.keyword)")
     default: throw CommandError.subcommand(word, of: "sentinel")
@@ -71,10 +84,12 @@ final class Sentinel: Sendable {
     return .map((fields + more).map(Reply.text))
   }
 
-  /// The Redis ports of the other nodes that answer.
-  private func others() async -> [Address] {
-    guard services.plane.catalog.hasRedisVersion13 else { return [] }
-    return ((try? await services.peers.ask(.address)) ?? []).map(\.text).sorted().compactMap { Address($0) }
+  /// The ports of the other nodes that answer, and have such a port.
+  private func others(_ port: PortMode) async -> [Address] {
+    let catalog = services.plane.catalog
+    guard port == .sentinel ? catalog.clusterVersion >= Self.portsVersion : catalog.hasRedisVersion13 else { return [] }
+    let answers = try? await services.peers.ask(port == .sentinel ? .sentinelAddress : .address)
+    return (answers ?? []).map(\.text).sorted().compactMap { Address($0) }
   }
 
   /// Some clients ask once, and then change their master only on a message. So a node offers itself when another one is gone.
@@ -92,7 +107,7 @@ final class Sentinel: Sendable {
       // A node that starts opens its Redis port after it has connected.
       guard connected != nodes || known.count < connected.count, await serves() else { continue }
       nodes = connected
-      let present = await others()
+      let present = await others(.standalone)
       guard let lost = exchange(&known, with: present).first(where: { !present.contains($0) }) else { continue }
       for name in names {
         let text = "\(name) \(lost.host) \(lost.port) \(address.host) \(address.port)"

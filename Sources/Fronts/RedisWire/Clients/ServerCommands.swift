@@ -35,10 +35,11 @@ struct ServerCommands {
     case .function:
       return try await FunctionCommands(store: FunctionStore(services: services, loop: dispatcher.loop), client: client)
         .reply(to: &args)
-    case .sentinel: return try await server.sentinel.reply(to: &args)
+    case .sentinel: return try await server.sentinel.reply(to: &args, on: server.mode)
     case .info: return try await Info(server: server, caller: client.caller, dispatcher: dispatcher).reply(to: &args)
     case .config: return try await server.parameters.reply(to: &args, mayChange: client.role == .superuser, server)
     case .command: return try CommandDescriptions.reply(to: &args)
+    case .role where server.mode == .sentinel: return server.sentinel.role
     // A standby follows no Redis port, and has no offset.
     case .role where services.plane.catalog.isStandby:
       return .array([.text("slave"), .text(""), .integer(0), .text("unknown"), .integer(-1)])

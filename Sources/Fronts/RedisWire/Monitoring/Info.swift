@@ -18,16 +18,19 @@ struct Info {
     "Server", "Clients", "Memory", "Persistence", "Stats", "Replication", "CPU", "Cluster", "Keyspace",
   ]
 
+  private static let ofSentinel = ["Server", "Clients", "CPU", "Stats", "Sentinel"]
+
   func reply(to args: inout Arguments) async throws -> Reply {
     let named = Set(args.rest().map(\.keyword))
     var sections: [String] = []
-    for name in Self.usual + ["Commandstats"] {
-      let isUsual = Self.usual.contains(name) && (named.isEmpty || named.contains("default"))
+    for name in server.mode == .sentinel ? Self.ofSentinel : Self.usual + ["Commandstats"] {
+      let isUsual = name != "Commandstats" && (named.isEmpty || named.contains("default"))
       guard isUsual || !named.isDisjoint(with: ["all", "everything", name.lowercased()]) else { continue }
       let lines =
         switch name {
         case "Keyspace": try await keyspace(isNamed: named.contains("keyspace"))
         case "Commandstats": commands
+        case "Sentinel": await server.sentinel.infoLines()
         default: fields(of: name).map { "\($0):\($1)" }
         }
       sections.append((["# \(name)"] + lines + [""]).joined(separator: "\r\n"))
@@ -44,10 +47,10 @@ struct Info {
       let uptime = (services.runtime.clock.monotonicNanoseconds() - server.started) / 1_000_000_000
       return [
         "redis_version": ServerCommands.redisVersion, "apus_version": server.settings.release,
-        "redis_mode": "standalone",
+        "redis_mode": server.mode.rawValue,
         "os": "Linux", "arch_bits": 64, "process_id": getpid(),
         "run_id": Script.digest(of: Bytes(text: "\(services.peers.own) \(server.started)")),
-        "tcp_port": server.settings.address.port, "server_time_usec": services.runtime.clock.wallMicroseconds(),
+        "tcp_port": server.address.port, "server_time_usec": services.runtime.clock.wallMicroseconds(),
         "uptime_in_seconds": uptime, "uptime_in_days": uptime / 86_400,
       ]
     case "Clients":
