@@ -311,9 +311,9 @@ let modules: [Target] = [
   module(
     "Fronts/RedisWire",
     [
-      "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
-      "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "SessionState", "Tablet", "Traces",
-      "Transactions", "Transport", "Values", nio, nioPosix, deque, heap,
+      "CFloatText", "CLua", "COpenSSL", "CXXHash", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node",
+      "Operations", "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "SessionState", "Tablet",
+      "Traces", "Transactions", "Transport", "Values", nio, nioPosix, deque, heap,
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module(
@@ -454,7 +454,7 @@ let suites: [Target] = [
     "Product/ClusterTests", ["LiveWorkloads", "Mutants", "PostgresClient", "RedisClient", "TestSupport"],
     exclude: [
       "terminal.py", "Clients/Statements", "Differential/Scripts", "Fixtures", "Isolation/Scripts",
-      "Monitoring/alerts-test.yml",
+      "Monitoring/alerts-test.yml", "Redis/Transcripts",
     ]),
   suite(
     "Product/FormatTests",

@@ -20,6 +20,8 @@ enum Opcode: UInt8 {
 enum RDBVersion {
   /// That of Redis 7.0, which all later releases of Redis and Valkey read.
   static var written: Int { 10 }
+  /// That of Redis 7.4, the first one with fields that expire.
+  static var expiringFields: Int { 12 }
   static var valkey: Int { 80 }
 
   static func requireKnown(_ version: Int) throws {

@@ -3,16 +3,17 @@ package enum RDBValue: Equatable, Sendable {
   case string([UInt8])
   case list([[UInt8]])
   case set([[UInt8]])
-  case hash(fields: [[UInt8]], values: [[UInt8]])
+  /// The expiries are by field, in milliseconds since the Unix epoch, and above 0.
+  case hash(fields: [[UInt8]], values: [[UInt8]], expiries: [[UInt8]: Int] = [:])
   case sortedSet(members: [[UInt8]], scores: [Double])
   case stream(RDBStream)
-  /// A value that Redis 7.0 without modules cannot hold. The text says what it is.
+  /// A value that needs a module, or a feature which this type lacks. The text says what it is.
   case foreign(String)
 
   /// The fields or members, which must differ from each other.
   package var names: [[UInt8]] {
     switch self {
-    case .set(let names), .hash(let names, _), .sortedSet(let names, _): names
+    case .set(let names), .hash(let names, _, _), .sortedSet(let names, _): names
     case .string, .list, .stream, .foreign: []
     }
   }
@@ -20,7 +21,7 @@ package enum RDBValue: Equatable, Sendable {
   /// Whether no key can have it. Old releases of Redis have saved such collections.
   package var isEmpty: Bool {
     switch self {
-    case .list(let items), .set(let items), .hash(let items, _), .sortedSet(let items, _): items.isEmpty
+    case .list(let items), .set(let items), .hash(let items, _, _), .sortedSet(let items, _): items.isEmpty
     case .string, .stream, .foreign: false
     }
   }
@@ -33,7 +34,8 @@ package enum RDBValue: Equatable, Sendable {
     switch self {
     case .string, .list, .foreign: return self
     case .set: return .set(sorted)
-    case .hash(_, let values): return .hash(fields: sorted, values: order.map { values[$0] })
+    case .hash(_, let values, let expiries):
+      return .hash(fields: sorted, values: order.map { values[$0] }, expiries: expiries)
     // Adding zero turns -0 into 0.
     case .sortedSet(_, let scores): return .sortedSet(members: sorted, scores: order.map { scores[$0] + 0 })
     case .stream(var stream):

@@ -1,7 +1,10 @@
-/// Writes a file or a payload piece by piece, in the plain encodings of Redis 7.0.
+/// Writes a file or a payload piece by piece, in the plain encodings of Redis 7.0. A hash whose fields expire has that of Redis 7.4.
 package final class RDBWriter {
   private var bytes = Bytes()
   private var checksum = Checksum()
+  private var payloadVersion = RDBVersion.written
+  /// Of the hash that is being written, if fields of it expire.
+  private var expiryBase: Int?
   /// Of the stream that is being written.
   private var node: [RDBStream.Entry] = []
   private var firstID: RDBStream.ID?
@@ -44,7 +47,7 @@ package final class RDBWriter {
   /// - Returns: the last bytes.
   package func endFile() -> [UInt8] { end(with: [Opcode.end.rawValue]) }
 
-  package func endPayload() -> [UInt8] { end(with: [UInt8(RDBVersion.written), 0]) }
+  package func endPayload() -> [UInt8] { end(with: [UInt8(payloadVersion), 0]) }
 
   private func end(with footer: Bytes) -> Bytes {
     bytes += footer
@@ -58,9 +61,16 @@ package final class RDBWriter {
   /// - Parameters:
   ///   - key: nil in a payload.
   ///   - count: of the elements, fields, members or entries that follow.
-  package func begin(_ type: RDBType, key: [UInt8]?, count: Int) {
-    bytes.append(type.rawValue)
+  ///   - expiryBase: of a hash whose fields expire, a time at or before the first expiry.
+  package func begin(_ type: RDBType, key: [UInt8]?, count: Int, expiryBase: Int? = nil) {
+    precondition(expiryBase == nil || type == .hash, "a \(type) has no fields")
+    self.expiryBase = expiryBase
+    bytes.append((expiryBase == nil ? type : .expiringHash).rawValue)
     if let key { add(key) }
+    if let expiryBase {
+      payloadVersion = RDBVersion.expiringFields
+      bytes.append(littleEndian: expiryBase, size: 8)
+    }
     if type == .string { return }
     add(number: type == .stream2 ? (count + Self.nodeEntriesMax - 1) / Self.nodeEntriesMax : count)
   }
@@ -68,6 +78,12 @@ package final class RDBWriter {
   package func add(_ string: [UInt8]) {
     add(number: string.count)
     bytes += string
+  }
+
+  package func add(field: [UInt8], value: [UInt8], expiry: Int?) {
+    if let expiryBase { add(number: expiry.map { $0 &- expiryBase &+ 1 } ?? 0) }
+    add(field)
+    add(value)
   }
 
   package func add(score: Double) { bytes.append(bigEndian: score.bitPattern.byteSwapped, size: 8) }
@@ -84,12 +100,9 @@ package final class RDBWriter {
     case .set(let members):
       begin(.set, key: key, count: members.count)
       for member in members { add(member) }
-    case .hash(let fields, let values):
-      begin(.hash, key: key, count: fields.count)
-      for (field, value) in zip(fields, values) {
-        add(field)
-        add(value)
-      }
+    case .hash(let fields, let values, let expiries):
+      begin(.hash, key: key, count: fields.count, expiryBase: expiries.values.min())
+      for (field, value) in zip(fields, values) { add(field: field, value: value, expiry: expiries[field]) }
     case .sortedSet(let members, let scores):
       begin(.sortedSet, key: key, count: members.count)
       for (member, score) in zip(members, scores) {

@@ -33,21 +33,15 @@ struct ValueReader {
     case .hashZipmap, .hashZiplist, .hashListpack:
       let columns = try columns(2, type == .hashZipmap ? .zipmap : type == .hashZiplist ? .ziplist : .listpack)
       return .hash(fields: columns[0], values: columns[1])
-    case .hash, .expiringHash, .valkeyExpiringHash:
-      if type == .expiringHash { _ = try input.signed(8) }
-      var expires = false
-      let pairs = try input.list {
-        if type == .expiringHash, try input.number() != 0 { expires = true }
-        let pair = (try input.string(), try input.string())
-        if type == .valkeyExpiringHash, try input.signed(8) != -1 { expires = true }
-        return pair
-      }
-      return expires ? Self.expiringFields : .hash(fields: pairs.map(\.0), values: pairs.map(\.1))
+    case .hash, .expiringHash, .valkeyExpiringHash: return try hash(type)
     case .expiringHashListpack:
       _ = try input.signed(8)
       let columns = try columns(3, .listpack)
-      return columns[2].contains { $0.text != "0" }
-        ? Self.expiringFields : .hash(fields: columns[0], values: columns[1])
+      var expiries: [Bytes: Int] = [:]
+      for (field, text) in zip(columns[0], columns[2]) where text.text != "0" {
+        expiries[field] = try expiry(Int(text.text))
+      }
+      return .hash(fields: columns[0], values: columns[1], expiries: expiries)
     case .sortedSet, .sortedSetWithText:
       let pairs = try input.list {
         (try input.string(), type == .sortedSet ? Double(bitPattern: try input.unsigned(8)) : try scoreInText())
@@ -61,7 +55,26 @@ struct ValueReader {
     }
   }
 
-  private static var expiringFields: RDBValue { .foreign("a hash whose fields expire") }
+  /// Redis counts a field's expiry from a base, beginning at 1. Valkey has it behind the value.
+  private func hash(_ type: RDBType) throws -> RDBValue {
+    let base = type == .expiringHash ? try input.signed(8) : 0
+    var expiries: [Bytes: Int] = [:]
+    let pairs = try input.list {
+      let distance = type == .expiringHash ? try input.count() : 0
+      let pair = (field: try input.string(), value: try input.string())
+      if distance > 0 { expiries[pair.field] = try expiry(base < 0 ? nil : base &+ (distance - 1)) }
+      if type == .valkeyExpiringHash, case let time = try input.signed(8), time != -1 {
+        expiries[pair.field] = try expiry(time)
+      }
+      return pair
+    }
+    return .hash(fields: pairs.map(\.field), values: pairs.map(\.value), expiries: expiries)
+  }
+
+  private func expiry(_ time: Int?) throws -> Int {
+    guard let time, time > 0 else { throw RDBError.damaged("a field's expiry is no time") }
+    return time
+  }
 
   private func listNode() throws -> [Bytes] {
     switch try input.number() {

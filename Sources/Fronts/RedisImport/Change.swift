@@ -24,6 +24,25 @@ struct Change {
       && arguments.allSatisfy { $0.count <= RedisLimits.valueBytesMax }
   }
 
+  /// A source passes an approximate trim on as the exact one that it has made, and leaves the `LIMIT` in. Only a replica accepts that.
+  var withoutTrimLimit: Change {
+    guard name == "XADD" || name == "XTRIM" else { return self }
+    var kept = Array(arguments.prefix(2))
+    var rest = arguments.dropFirst(2)
+    // The options end at the id of `XADD`, behind which a field may have any name.
+    while let word = rest.first.map({ String(decoding: $0, as: UTF8.self).uppercased() }) {
+      let isExact = rest.dropFirst().first == Self.words("=")[0]
+      let trimCount = isExact ? 3 : 2
+      let counts = [
+        "MAXLEN": trimCount, "MINID": trimCount, "LIMIT": 2, "NOMKSTREAM": 1, "KEEPREF": 1, "DELREF": 1, "ACKED": 1,
+      ]
+      guard let count = counts[word] else { break }
+      if word != "LIMIT" { kept += rest.prefix(count) }
+      rest = rest.dropFirst(count)
+    }
+    return Change(database: database, arguments: kept + rest)
+  }
+
   /// The commands that replace a key. A large collection takes many, and the expiry comes last, so that it cannot pass between them.
   static func replace(_ name: KeyName, by value: RDBValue, expiry: Int?, _ take: (Change) throws -> Void) throws {
     func send(_ command: String, _ rest: [Bytes] = []) throws {
@@ -47,7 +66,11 @@ struct Change {
     case .string(let string): return try send("SET", [string] + (expiry.map { words("PXAT", "\($0)") } ?? []))
     case .list(let items): try fill("RPUSH", count: items.count) { [items[$0]] }
     case .set(let members): try fill("SADD", count: members.count) { [members[$0]] }
-    case .hash(let fields, let values): try fill("HSET", count: fields.count) { [fields[$0], values[$0]] }
+    case .hash(let fields, let values, let expiries):
+      try fill("HSET", count: fields.count) { [fields[$0], values[$0]] }
+      for field in fields {
+        if let time = expiries[field] { try send("HPEXPIREAT", words("\(time)", "FIELDS", "1") + [field]) }
+      }
     case .sortedSet(let members, let scores):
       try fill("ZADD", count: members.count) { words("\(scores[$0])") + [members[$0]] }
     case .stream(let stream):

@@ -98,7 +98,7 @@ final class Follower {
     case _ where source.database ?? change.database != change.database: return false
     case _ where change.database >= RedisLimits.databaseCount: skip(change, "Apus has no database \(change.database)")
     case "FLUSHDB": try empty(change.database..<change.database + 1)
-    default: try add(change)
+    default: try add(change.withoutTrimLimit)
     }
     return true
   }

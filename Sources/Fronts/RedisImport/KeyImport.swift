@@ -123,13 +123,12 @@ package struct KeyImport {
     return true
   }
 
-  /// The source also sends the deletion of each key that expires.
+  /// The source also sends the deletion of each key and field that expires.
   private func requireNoChanges(since snapshot: Snapshot, at server: RedisSource, _ follower: Follower) throws {
     var latest = (expiry: Int.min, command: "")
     try follower.catchUp { change in
-      let deletes = ["DEL", "UNLINK"].contains(change.name) && change.arguments.count == 2
-      let summary = deletes ? snapshot.summaries[KeyName(database: change.database, key: change.arguments[1])] : nil
-      latest = [latest, (summary?.expiry ?? .max, change.name)].max { $0.expiry < $1.expiry } ?? latest
+      let end = snapshot.end(ofWhatIsDeletedBy: change)
+      if end > latest.expiry { latest = (end, change.name) }
     }
     guard try latest.expiry <= server.status().time else {
       throw ImportFailure(

@@ -1,5 +1,4 @@
 import Foundation
-import Passwords
 import RedisFiles
 import RedisWire
 
@@ -22,16 +21,7 @@ struct KeyName: Hashable, CustomStringConvertible {
 
 /// An RDB file that was read to its end, with a digest of each value.
 struct Snapshot {
-  struct Summary: Equatable {
-    let digest: Data
-    let expiry: Int?
-    /// Of a stream's groups. Redis 7.0 does not replicate them, so they stay out of the digest, and can be copied alone.
-    let readCounts: [Int?]
-
-    func isAlive(at time: Int) -> Bool { expiry ?? .max >= time }
-  }
-
-  private(set) var summaries: [KeyName: Summary] = [:]
+  private(set) var summaries: [KeyName: KeySummary] = [:]
   /// The keys that cannot be imported, each with the reason.
   private(set) var refusals: [(text: String, expiry: Int?)] = []
   /// The keys and libraries beside the chosen database.
@@ -49,19 +39,12 @@ struct Snapshot {
     self.file = file
     self.title = title
     self.report = report
-    let writer = RDBWriter()
     replicatedDatabase = try read(saying: "Read") { name, expiry, value in
       guard database ?? name.database == name.database else { return otherCount += 1 }
-      var readCounts: [Int?] = []
-      if var value = value?.canonical {
-        if let reason = refusal(name, value) { return refusals.append(("\(name.asKey): \(reason)", expiry)) }
-        if case .stream(var stream) = value {
-          for place in stream.groups.indices { readCounts.append(stream.groups[place].readCount.take()) }
-          value = .stream(stream)
-        }
-        writer.add(value)
+      if let reason = value.flatMap({ refusal(name, $0) }) {
+        return refusals.append(("\(name.asKey): \(reason)", expiry))
       }
-      let summary = Summary(digest: Data(Digest.sha256(writer.take())), expiry: expiry, readCounts: readCounts)
+      let summary = KeySummary(value?.canonical, expiry: expiry)
       guard summaries.updateValue(summary, forKey: name) == nil else { throw RDBError.damaged("\(name) occurs twice") }
     }
   }
@@ -89,15 +72,27 @@ struct Snapshot {
     }
   }
 
-  /// The names whose values or expiries differ. A key that has expired counts as absent.
+  /// The names whose values or expiries differ. A key or field that has expired counts as absent.
   func differences(from other: Snapshot, at time: Int) -> Set<KeyName> {
     var names: Set<KeyName> = []
     for (one, another) in [(self, other), (other, self)] {
-      for (name, summary) in one.summaries where summary.isAlive(at: time) && another.summaries[name] != summary {
-        names.insert(name)
+      for (name, summary) in one.summaries where summary.isAlive(at: time) {
+        if another.summaries[name]?.equals(summary, at: time) != true { names.insert(name) }
       }
     }
     return names
+  }
+
+  /// When the key or the fields that a command deletes would have expired; `Int.max` for any other command.
+  func end(ofWhatIsDeletedBy change: Change) -> Int {
+    guard let key = change.arguments.dropFirst().first,
+      let summary = summaries[KeyName(database: change.database, key: key)]
+    else { return .max }
+    switch change.name {
+    case "DEL", "UNLINK": return change.arguments.count == 2 ? summary.end : .max
+    case "HDEL": return change.arguments.dropFirst(2).map(summary.end(of:)).max() ?? .max
+    default: return .max
+    }
   }
 
   func contents(at time: Int) -> String {

@@ -57,7 +57,7 @@ struct RedisFilesTests {
       "list": .list(words("a 1 -1 5000 -70000 2000000000 \(Int.min)")), "stream": .stream(stream),
       "hash": .hash(fields: words("a b"), values: words("1 ")),
       "sorted": .sortedSet(members: words("a b"), scores: [1.5, -.infinity]),
-      "later": server == "redis-7.0" ? .hash(fields: [[97]], values: [[49]]) : .foreign("a hash whose fields expire"),
+      "later": .hash(fields: [[97]], values: [[49]], expiries: server == "redis-7.0" ? [:] : [[97]: 4_102_444_800_000]),
     ]
     let all = try records(try sample(server), chunk: 7)
     #expect(values(all) == expected)

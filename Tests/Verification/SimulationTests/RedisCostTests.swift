@@ -77,6 +77,68 @@ struct RedisCostTests {
     #expect(try scene.sql(#"SELECT count(*) FROM kv0.data WHERE member >= '\x02'"#) == "0")
   }
 
+  @Test("fields that expire cost their own rows, and vanish before the sweeper deletes them")
+  func expiringFields() throws {
+    let scene = try Scene()
+    func names(_ numbers: Range<Int>) -> String {
+      "FIELDS \(numbers.count) " + numbers.map(String.init).joined(separator: " ")
+    }
+    try scene.run("HSETEX old EX 900 FIELDS 1000 \(pairs(0..<1_000)); RENAME old h; SADD keys h")
+    try scene.run("HEXPIRE h 5 \(names(0..<300)); HSETEX brief EX 5 FIELDS 1 a 1")
+    #expect(
+      try scene.run("HEXPIRE h 990 FIELDS 1 999; HEXPIRE h 100 FIELDS 1 999; HLEN h", rows: 20) == ["1", "1", "1000"])
+    let version = try #require(try scene.front { await $0.watch("h") })
+    scene.cluster.advance(seconds: 6)
+    let watched = try scene.front {
+      try await $0.execute([["HLEN", "h"]], atomically: true, watched: [("h", version)])
+    }
+    #expect(watched == [.nullArray])
+    #expect(try scene.run("HEXISTS h 0; HGET h 300; EXISTS brief", rows: 20) == ["0", "300", "0"])
+    #expect(try scene.run("HLEN h", rows: 620) == ["700"])
+    #expect(try scene.run("SORT_RO keys BY none GET *->0; DBSIZE; COPY h copy") == ["null", "2", "1"])
+    for command in ["HKEYS copy", "HRANDFIELD h 50", "HSCAN h 0 COUNT 5000 NOVALUES"] {
+      let fields = try scene.run(command).dropFirst(command.hasPrefix("HSCAN") ? 1 : 0).compactMap { Int($0) }
+      #expect(fields.count == (command.hasPrefix("HRAND") ? 50 : 700) && fields.allSatisfy { $0 >= 300 }, "\(command)")
+    }
+    let sizes = "SELECT size, (SELECT count(*) FROM kv0.hashes) FROM kv0.keys WHERE key = 'h'"
+    #expect(try scene.sql(sizes) == "700 1400")
+    #expect(try scene.run("DEL copy keys; HINCRBY h 299 1; HTTL h FIELDS 1 299", rows: 40) == ["2", "1", "-1"])
+    scene.cluster.advance(seconds: 11)
+    for _ in 0..<2 { _ = try scene.front { try await $0.sweep() } }
+    // The head, the owner row, 701 fields, and the entries of 700.
+    #expect(try scene.sql("SELECT count(*) FROM kv0.data") == "1403")
+    #expect(try scene.run("HLEN h", rows: 4) == ["701"])
+    // The hash ends with the field that expires last, which is no longer the one that had the greatest expiry.
+    try scene.run("HEXPIRE h 5 \(names(299..<999)); HDEL h 999")
+    scene.cluster.advance(seconds: 6)
+    #expect(try scene.run("EXISTS h; DBSIZE; KEYS *") == ["0", "0"])
+    #expect(try scene.sql("SELECT count(*) FROM kv0.keys") == "0")
+  }
+
+  @Test("fields expire from cluster version 14 on, when the sweeper has converted the views")
+  func expiringFieldsAfterAnUpgrade() throws {
+    let scene = try Scene(version: 13)
+    try scene.sql(
+      """
+      DROP FUNCTION kv0.storage_format;
+      CREATE OR REPLACE VIEW kv0.hashes AS SELECT h.key, m.member AS field, m.value
+      FROM kv0.data h JOIN kv0.data m ON m.generation = abs(h.members)
+      """)
+    let counters = try scene.front { $0.counters }
+    let before = counters[.transactions]
+    #expect(try scene.run("HSET h a 1 b 2; HGETDEL h FIELDS 1 b") == ["2", "2"])
+    #expect(counters[.transactions] == before + 1, "an older node may lead")
+    #expect(try scene.run("HEXPIRE h 900 FIELDS 1 a")[0].contains("need cluster version 14"))
+    scene.cluster.crash(1)
+    scene.cluster.versions[1] = nil
+    try scene.cluster.start(1)
+    scene.cluster.advance(seconds: 5)
+    try scene.sql("SELECT apus_finalize_upgrade(14)")
+    _ = try scene.front { try await $0.sweep() }
+    #expect(try scene.run("HEXPIRE h 900 FIELDS 1 a") == ["1"])
+    #expect(try scene.sql("SELECT count(*), kv0.storage_format()::int8 FROM kv0.hashes") == "1 14")
+  }
+
   @Test("an edit of a long string reads its own chunks, and SQL reads them all")
   func strings() throws {
     let scene = try Scene()
@@ -240,7 +302,7 @@ struct RedisCostTests {
     try scene.sql(
       """
       CREATE OR REPLACE VIEW kv0.strings AS SELECT h.key, h.value, now() AS expires_at FROM kv0.data h WHERE h.type = 1;
-      DROP FUNCTION kv0.locked_string, kv0.newest_string;
+      DROP FUNCTION kv0.locked_string, kv0.newest_string, kv0.storage_format;
       CREATE ROLE reader; GRANT USAGE ON SCHEMA kv0 TO reader; GRANT SELECT ON kv0.strings, kv0.data TO reader;
       CREATE OR REPLACE FUNCTION kv0.get(key bytea) RETURNS bytea LANGUAGE sql STABLE AS $$SELECT h.value FROM kv0.data h
       WHERE h.key = $1 AND h.generation = 0 AND h.member = ''::bytea AND h.type = 1 AND (h.expires_at IS NULL OR \

@@ -62,6 +62,25 @@ struct RedisExpiryTests {
     #expect(try readers.flatMap { try $0() } == reads.flatMap { try execute([$0]) })
   }
 
+  @Test(
+    "show all of a MULTI that has found a field alive",
+    arguments: [["HPERSIST", "h", "FIELDS", "1", "lease"], ["HGET", "h", "lease"], ["HLEN", "h"]])
+  func writerAcrossTheDeadlineOfAField(first: [String]) throws {
+    try execute([
+      ["HSET", "h", "a", "1"], ["HSETEX", "h", "EX", "2", "FIELDS", "1", "lease", "x"], ["SET", "gate", "x"],
+    ])
+    let gate = try lock("gate", in: 1)
+    let writer = try start([first, ["SET", "done", "x"], ["MOVE", "gate", "1"]], atomically: true)
+    cluster.advance(seconds: 3)
+    let own = [["HGET", "h", "lease"], ["HLEN", "h"], ["HKEYS", "h"]]
+    let reads = own.map { [$0] } + own.map { [$0, ["EXISTS", "done", "a", "b", "c", "d"]] }
+    let readers = try reads.map { try start($0, atomically: true) }
+    cluster.advance(seconds: 1)
+    try gate.run("ROLLBACK")
+    #expect(try writer().last == .integer(0))
+    #expect(try readers.flatMap { try $0() } == reads.flatMap { try start($0, atomically: true)() })
+  }
+
   @Test("show all keys of one deadline or none, however slow they are")
   func slowRead() throws {
     let keys = ["a", "b", "c", "d"]

@@ -43,6 +43,11 @@ ARGUMENTS: dict[str, list[bytes]] = {
             "lookup": "# w* w* f*->f f*-> s* none",
             "geo": "g1 g1 g2",
             "unit": "m km km km mi ft",
+            "name": "a b c d",
+            # Later releases print other fractions with fewer digits.
+            "half": "0 1 -1 0.5 2.25 -3.75 1e3",
+            # Those of "a" and "b".
+            "digest": "e6c632b61e964e1f 575A0B1C44D8843F 0",
             "length": "0 1 50 300 1000 3000",
         }.items()
     },
@@ -241,19 +246,19 @@ def damage(words: Command, chance: Random) -> Command:
     return words[:place] + replacement + words[place + 1 :]
 
 
-def plain(family: str, chance: Random) -> Command:
-    pattern = chance.choice(FAMILIES[family].strip().splitlines()).strip()
+def plain(patterns: str, chance: Random) -> Command:
+    pattern = chance.choice(patterns.strip().splitlines()).strip()
     words = expand(pattern.removeprefix("!"), chance)
     if not pattern.startswith("!") and chance.random() < 0.08:
         words = damage(words, chance)
     return tuple(word.lower() if word.isalpha() else word for word in words) if chance.random() < 0.1 else words
 
 
-def script(family: str, chance: Random) -> Command:
+def script(patterns: str, chance: Random) -> Command:
     if chance.random() < 0.6:
         # Redis counts PFCOUNT as a write, for its cache.
-        name = "EVAL_RO" if chance.random() < 0.1 and family != "hyperloglog" else "EVAL"
-        return command(name, chance.choice(RELAYS), 0, *plain(family, chance))
+        name = "EVAL_RO" if chance.random() < 0.1 and "PFCOUNT" not in patterns else "EVAL"
+        return command(name, chance.choice(RELAYS), 0, *plain(patterns, chance))
     text, arguments = chance.choice(SCRIPTS), expand("2 $k $k $v", chance)
     digest = hashlib.sha1(text).hexdigest()
     run = [command("EVAL", text, *arguments)] * 3 + [command("EVALSHA", digest, *arguments)] * 2

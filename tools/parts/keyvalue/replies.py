@@ -7,6 +7,7 @@ from .commands import RELAYS
 
 UNORDERED = set(b"KEYS HKEYS HVALS HGETALL HRANDFIELD SMEMBERS SINTER SUNION SDIFF SPOP SRANDMEMBER ZRANDMEMBER".split())
 TOLERANCES = {b"TTL": 300, b"EXPIRETIME": 300, b"PTTL": 300_000, b"PEXPIRETIME": 300_000}
+FIELD_TIMES = {b"H" + name for name in TOLERANCES}
 
 
 def subject(words: Command) -> Command:
@@ -44,6 +45,8 @@ def agree(words: Command, theirs: Reply, ours: Reply, with_texts: bool) -> bool:
         return theirs.text.split()[:1] == ours.text.split()[:1]
     if theirs.kind == ":" and int(theirs.text) > 0 and words[0].upper() in TOLERANCES:
         return abs(int(theirs.text) - int(ours.text)) <= TOLERANCES[words[0].upper()]
+    if theirs.items and words[0].upper() in FIELD_TIMES:
+        return all(agree((words[0][1:],), *pair, with_texts) for pair in zip(theirs.items, ours.items, strict=True))
     if words[0].upper() in (b"XINFO", b"XPENDING"):
         return same_figures(theirs, ours)
     # Only Redis caches a count in a HyperLogLog.

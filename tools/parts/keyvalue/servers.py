@@ -1,7 +1,8 @@
-"""Debian's Redis and a cluster of Apus, started for one run."""
+"""A Redis or Valkey and a cluster of Apus, started for one run."""
 
 import argparse
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -41,11 +42,22 @@ def daemon(home: Path, port: int, *command: str | Path) -> Iterator[int]:
             process.kill()
 
 
+def install(package: str | None) -> str:
+    """The program of a package of conda-forge, or that of Debian."""
+    if not package:
+        run(ROOT / "tools/install-dependencies", "redis-server")
+        return "redis-server"
+    home = ROOT / ".build" / package.replace("=", "-")
+    if not (home / "bin/redis-server").exists():
+        require(shutil.which("micromamba"), f"{package} comes from conda-forge, which needs micromamba on the PATH")
+        run("micromamba", "create", "-q", "-y", "-p", home, "-c", "conda-forge", package)
+    return str(home / "bin/redis-server")
+
+
 @contextmanager
-def redis(home: Path, port: int, *settings: str) -> Iterator[int]:
-    run(ROOT / "tools/install-dependencies", "redis-server")
+def redis(home: Path, port: int, *settings: str, package: str | None = None) -> Iterator[int]:
     # SORT orders text by the locale.
-    program = ("env", "LC_ALL=C", "redis-server")
+    program = ("env", "LC_ALL=C", install(package))
     with daemon(home, port, *program, "--bind", "127.0.0.1", "--port", str(port), "--save", "", *settings) as pid:
         yield pid
 
@@ -73,7 +85,9 @@ def add_options(parser: argparse.ArgumentParser, port: int, nodes: int) -> None:
 
 
 @contextmanager
-def both(options: argparse.Namespace, database: int, *settings: str) -> Iterator[tuple[int, list[int]]]:
+def both(
+    options: argparse.Namespace, database: int, *settings: str, package: str | None = None
+) -> Iterator[tuple[int, list[int]]]:
     """The port of Redis, and those of the nodes, for the options of `add_options`. `--tablets` splits this database."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("interrupted"))
     with ExitStack() as stack:
@@ -81,12 +95,12 @@ def both(options: argparse.Namespace, database: int, *settings: str) -> Iterator
         ports = options.apus or [options.port + KV_OFFSET + node for node in range(options.nodes)]
         if options.self_check:
             ports = [options.port]
-            stack.enter_context(redis(directory / "second", options.port, *settings))
+            stack.enter_context(redis(directory / "second", options.port, *settings, package=package))
         elif not options.apus:
             require(options.binary.is_file(), f"there is no {options.binary}; run tools/build, or name a program with --binary")
             os.environ["APUS_BINARY"] = str(options.binary.resolve())
             stack.enter_context(servers.apus(directory, options.port, options.nodes, is_built=True))
         if options.tablets > 1 and not options.self_check:
             split(ports[0], database, options.tablets)
-        stack.enter_context(redis(directory / "redis", options.port + 9, *settings))
+        stack.enter_context(redis(directory / "redis", options.port + 9, *settings, package=package))
         yield options.port + 9, ports

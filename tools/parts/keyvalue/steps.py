@@ -8,9 +8,11 @@ from random import Random
 from . import commands
 from .client import Client, Command, Reply, command
 from .commands import expand
+from .judges import JUDGES, Judge
 
 CLIENTS = 3
-FEATURES = [*commands.FAMILIES, "scripts", "multi", "pipelines", "scans", "expiry", "waits", "messages", "flushes"]
+FAMILIES = list(dict.fromkeys(name for judge in JUDGES.values() for name in judge.families))
+FEATURES = [*FAMILIES, "scripts", "multi", "pipelines", "scans", "expiry", "waits", "messages", "flushes"]
 Exchanges = Iterator[tuple[Command, Reply]]
 
 
@@ -75,7 +77,7 @@ class Scan:
     options: Command
 
     def run(self, clients: Sequence[Client]) -> Exchanges:
-        step = 2 if self.head[0] in (b"HSCAN", b"ZSCAN") else 1
+        step = 2 if self.head[0] in (b"HSCAN", b"ZSCAN") and not {b"NOVALUES", b"NOSCORES"} & set(self.options) else 1
         cursor, found = b"0", set[Reply]()
         for _ in range(10_000):
             reply = clients[self.client].ask(*self.head, cursor, *self.options)
@@ -94,22 +96,19 @@ class Scan:
 
 @dataclass(frozen=True)
 class Lapse:
-    """A key expires."""
+    """A key or a field expires. Redis counts it in DBSIZE or HLEN until a command meets it, so a second command does."""
 
     client: int
-    key: bytes
+    expire: Command
+    meet: Command
 
     def run(self, clients: Sequence[Client]) -> Exchanges:
-        yield from exchange(clients[self.client], command("PEXPIRE", self.key, 2))
+        yield from exchange(clients[self.client], self.expire)
         time.sleep(0.004)
-        # Redis counts an expired key in DBSIZE until a command meets it.
-        yield from exchange(clients[self.client], command("EXISTS", self.key))
+        yield from exchange(clients[self.client], self.meet)
 
     def lines(self) -> list[str]:
-        return [
-            line(self.client, command("PEXPIRE", self.key, 2)),
-            line(self.client, command("EXISTS", self.key)) + "    # later",
-        ]
+        return [line(self.client, self.expire), line(self.client, self.meet) + "    # later"]
 
 
 @dataclass(frozen=True)
@@ -189,6 +188,8 @@ class Flush:
 class Contents:
     """All keys of the two databases in use, with their types, values and expiries."""
 
+    is_later_release: bool
+
     def run(self, clients: Sequence[Client]) -> Exchanges:
         readers = {
             b"string": ("GET",),
@@ -206,7 +207,12 @@ class Contents:
             for key in sorted(item.text for item in keys.items):
                 name, *arguments = readers.get(client.ask("TYPE", key).text, ("GET",))
                 yield from exchange(client, command(name, key, *arguments), command("PEXPIRETIME", key))
-                if name == "XRANGE":
+                if name == "HGETALL" and self.is_later_release:
+                    yield from exchange(client, command("HPEXPIRETIME", key, "FIELDS", 4, *commands.ARGUMENTS["name"]))
+                # Later releases have added figures to XINFO.
+                elif name == "XRANGE" and self.is_later_release:
+                    yield from exchange(client, *(command("XPENDING", key, group, "-", "+", 99) for group in ("g", "streams")))
+                elif name == "XRANGE":
                     yield from exchange(client, command("XINFO", "STREAM", key, "FULL", "COUNT", 0))
 
     def lines(self) -> list[str]:
@@ -223,10 +229,10 @@ WAKES = (
 )
 
 
-def sequence(seed: int, length: int, without: Sequence[str]) -> list[Step]:
+def sequence(seed: int, length: int, without: Sequence[str], judge: Judge) -> list[Step]:
     """A sequence keeps to a few families, so that its commands meet at the same keys."""
     chance = Random(seed)
-    offered = [name for name in commands.FAMILIES if name not in without]
+    offered = [patterns for name, patterns in judge.families.items() if name not in without]
     families = chance.sample(offered, min(len(offered), chance.randint(1, 3))) * 3 + offered[:2]
 
     def batch(size: int) -> tuple[Command, ...]:
@@ -243,13 +249,17 @@ def sequence(seed: int, length: int, without: Sequence[str]) -> list[Step]:
                 is_pipelined = "pipelines" not in without and chance.random() < 0.5
                 return Send(client, batch(chance.randint(0, 5)), is_pipelined, expand("(EXEC|EXEC|EXEC|EXEC|DISCARD)", chance))
             case "scans":
-                head = expand("(SCAN|HSCAN $h|SSCAN $t|ZSCAN $z)", chance)
-                types = " [TYPE (string|list|zset)]" if head == (b"SCAN",) else ""
-                return Scan(client, head, expand("[MATCH $glob] [COUNT (1|3|100)]" + types, chance))
+                head = expand(judge.scans, chance)
+                option = "TYPE (string|list|zset)" if head == (b"SCAN",) else judge.scan_option
+                return Scan(client, head, expand("[MATCH $glob] [COUNT (1|3|100)]" + f" [{option}]" * bool(option), chance))
             case "flushes":
                 return Flush(client, expand("(FLUSHDB|FLUSHALL) [SYNC|ASYNC|x]", chance))
+            case "expiry" if "fields" in judge.families:
+                key, field = expand("$h $name", chance)
+                return Lapse(client, command("HPEXPIRE", key, 2, "FIELDS", 1, field), command("HEXISTS", key, field))
             case "expiry":
-                return Lapse(client, chance.choice(commands.ANY_KEY))
+                key = chance.choice(commands.ANY_KEY)
+                return Lapse(client, command("PEXPIRE", key, 2), command("EXISTS", key))
             case "waits":
                 key, wait, write = chance.choice(WAKES)
                 return Wake(client, key, expand(wait, chance), expand(write, chance))
@@ -258,5 +268,7 @@ def sequence(seed: int, length: int, without: Sequence[str]) -> list[Step]:
         return Send(client, batch(1))
 
     weights = {"plain": 350, "multi": 70, "pipelines": 35, "scans": 20, "expiry": 10, "waits": 10, "messages": 5, "flushes": 1}
+    if judge.package:
+        weights["expiry"] = 60
     kinds = [kind for kind, weight in weights.items() if kind not in without for _ in range(weight)]
-    return [*(step(chance.choice(kinds), chance.randrange(CLIENTS)) for _ in range(length)), Contents()]
+    return [*(step(chance.choice(kinds), chance.randrange(CLIENTS)) for _ in range(length)), Contents(judge.package is not None)]

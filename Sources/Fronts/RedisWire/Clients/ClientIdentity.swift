@@ -28,6 +28,7 @@ final class ClientIdentity {
       newValue?.use(database: database)
     }
   }
+  private var library = (name: "", version: "") { didSet { publish() } }
 
   private let socket: ClientSocket
   private let server: ServerState
@@ -64,7 +65,7 @@ final class ClientIdentity {
   private func publish() {
     monitor?.name = name.text
     let card = ClientList.Card(
-      user: user, role: role, name: name.text, database: database, subscriptions: subscriptions,
+      user: user, role: role, name: name.text, library: library, database: database, subscriptions: subscriptions,
       activity: monitor?.activity,
       running: caller.running)
     server.clients.update(id, to: card)
@@ -195,7 +196,12 @@ final class ClientIdentity {
       name = try Self.checked(name: try args.next())
       publish()
       return .ok
-    case ("id", _), ("getname", _), ("info", _), ("setname", _), ("kill", _):
+    case ("setinfo", 2):
+      let isName = try args.either("lib-name", or: "lib-ver")
+      let text = try Self.checked(name: try args.next()).text
+      if isName { library.name = text } else { library.version = text }
+      return .ok
+    case ("id", _), ("getname", _), ("info", _), ("setname", _), ("setinfo", _), ("kill", _):
       throw CommandError.arity("client|\(word.keyword)")
     default: throw CommandError.subcommand(word, of: "client")
     }

@@ -11,6 +11,7 @@ final class ClientList: Sendable {
     var user: String?
     var role = RoleID.everyone
     var name = ""
+    var library = (name: "", version: "")
     var database = 0
     /// How many channels, patterns and shard channels.
     var subscriptions = [0, 0, 0]
@@ -42,7 +43,8 @@ final class ClientList: Sendable {
       return """
         id=\(id) addr=\(socket.address) laddr=\(socket.ownAddress) name=\(card.name) age=\(seconds[0]) idle=\(seconds[1]) \
         flags=\(card.isSubscribed ? "P" : "N") db=\(card.database) sub=\(card.subscriptions[0]) psub=\(card.subscriptions[1]) \
-        ssub=\(card.subscriptions[2]) cmd=\(command.isEmpty ? "NULL" : command) user=\(card.user ?? "")
+        ssub=\(card.subscriptions[2]) cmd=\(command.isEmpty ? "NULL" : command) user=\(card.user ?? "") \
+        lib-name=\(card.library.name) lib-ver=\(card.library.version)
         """
     }
   }

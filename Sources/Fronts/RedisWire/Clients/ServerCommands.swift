@@ -44,11 +44,13 @@ struct ServerCommands {
     case .role where services.plane.catalog.isStandby:
       return .array([.text("slave"), .text(""), .integer(0), .text("unknown"), .integer(-1)])
     case .role: return .array([.text("master"), .integer(0), .array([])])
-    case .wait:
-      // A write is answered only when a majority has it.
+    case .wait, .waitaof:
+      // A write is answered only when a majority has it on disk.
+      if command == .waitaof, !(0...1).contains(try args.integer()) { throw CommandError("numlocal must be 0 or 1") }
       _ = try args.integer()
       _ = try Blocking(milliseconds: try args.integer(), now: 0)
-      return .integer(services.plane.catalog.fewestVoters / 2)
+      let replicas = Reply.integer(services.plane.catalog.fewestVoters / 2)
+      return command == .wait ? replicas : .array([.integer(1), replicas])
     default: throw CommandError.unsupported("\(command.rawValue) here")
     }
   }

@@ -6,7 +6,7 @@ enum SessionCommand: String, CaseIterable, Sendable {
   case multi, exec, discard, watch, unwatch
   case subscribe, psubscribe, unsubscribe, punsubscribe, publish, pubsub
   case ssubscribe, sunsubscribe, spublish, slowlog, latency, acl
-  case ping, echo, time, info, config, command, wait, role, script, function, flushdb, flushall
+  case ping, echo, time, info, config, command, wait, waitaof, role, script, function, flushdb, flushall
   case sentinel, replconf, sync, module, lolwut, cluster, readonly, readwrite, asking
 
   static let commands = allCases.map { Command($0.rawValue, $0.arity, .reads, .none, action: .session($0)) }
@@ -21,6 +21,7 @@ enum SessionCommand: String, CaseIterable, Sendable {
     case .ssubscribe, .slowlog, .latency, .acl: -2
     case .select, .echo: 2
     case .publish, .wait: 3
+    case .waitaof: 4
     case .hello, .quit, .unsubscribe, .punsubscribe, .ping, .info, .command, .flushdb, .flushall: -1
     case .auth, .client, .watch, .subscribe, .psubscribe, .pubsub, .config, .script, .function: -2
     }

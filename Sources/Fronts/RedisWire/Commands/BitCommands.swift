@@ -104,7 +104,43 @@ enum BitCommands {
 
   // MARK: Whole strings
 
-  private enum Operation: String { case and, or, xor, not }
+  private enum Operation: String {
+    case and, or, xor, not, diff, diff1, andor, one
+
+    var comparesFirstWithOthers: Bool { self == .diff || self == .diff1 || self == .andor }
+
+    /// A shorter operand goes on with zeros.
+    func result(of operands: [Bytes]) -> Bytes {
+      var result =
+        operands[0] + Bytes(repeating: 0, count: operands.reduce(0) { max($0, $1.count) } - operands[0].count)
+      func merge(_ operand: Bytes, into bytes: inout Bytes, by combine: (UInt8, UInt8) -> UInt8) {
+        for place in operand.indices { bytes[place] = combine(bytes[place], operand[place]) }
+      }
+      let others = operands.dropFirst()
+      switch self {
+      case .and:
+        let length = result.count
+        result.removeLast(length - operands.reduce(length) { min($0, $1.count) })
+        for operand in others { merge(Bytes(operand.prefix(result.count)), into: &result, by: &) }
+        result += repeatElement(0, count: length - result.count)
+      case .or: for operand in others { merge(operand, into: &result, by: |) }
+      case .xor: for operand in others { merge(operand, into: &result, by: ^) }
+      case .not: result = result.map(~)
+      case .diff, .diff1, .andor:
+        let union = Operation.or.result(of: [Bytes(repeating: 0, count: result.count)] + others)
+        merge(union, into: &result) { self == .diff ? $0 & ~$1 : self == .diff1 ? ~$0 & $1 : $0 & $1 }
+      case .one:
+        var seen = result
+        for operand in others {
+          for place in operand.indices {
+            result[place] = result[place] & ~operand[place] | operand[place] & ~seen[place]
+            seen[place] |= operand[place]
+          }
+        }
+      }
+      return result
+    }
+  }
 
   private static func combine(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     guard let operation = Operation(rawValue: try args.next().keyword) else { throw CommandError.syntax }
@@ -112,27 +148,18 @@ enum BitCommands {
     guard operation != .not || args.remainingCount == 1 else {
       throw CommandError("BITOP NOT must be called with a single source key.")
     }
+    guard !operation.comparesFirstWithOthers || args.remainingCount > 1 else {
+      throw CommandError("BITOP \(operation.rawValue.uppercased()) must be called with at least two source keys.")
+    }
     let heads = try args.rest().map { try space.head($0, of: .string) }
     try StringCommands.reserve(for: heads, in: space)
-    let operands = try space.strings(of: heads)
-    var result = Bytes(
-      repeating: operation == .and || operation == .not ? 0xff : 0, count: operands.map(\.count).max() ?? 0)
-    let length = result.count
-    for operand in operands {
-      switch operation {
-      case .and:
-        result.removeLast(max(0, result.count - operand.count))
-        for place in result.indices { result[place] &= operand[place] }
-      case .or: for place in operand.indices { result[place] |= operand[place] }
-      case .xor, .not: for place in operand.indices { result[place] ^= operand[place] }
-      }
-    }
-    if length > 0 {
-      target.set(result + Bytes(repeating: 0, count: length - result.count), expiry: nil)
+    let result = operation.result(of: try space.strings(of: heads))
+    if !result.isEmpty {
+      target.set(result, expiry: nil)
       space.save(target)
     } else if target.exists {
       space.remove(target)
     }
-    return .integer(length)
+    return .integer(result.count)
   }
 }

@@ -20,7 +20,8 @@ final class Command: Sendable {
     /// All arguments from this place on.
     case trailing(from: Int)
     /// A count at this place says how many follow. With `hasTarget` the first argument is one, too.
-    case counted(at: Int, hasTarget: Bool = false)
+    /// With a `step` of 2, each is followed by its value.
+    case counted(at: Int, hasTarget: Bool = false, step: Int = 1)
     /// The first half of what follows `STREAMS`.
     case streams
     /// The second argument. The first one names a subcommand, which has an arity of its own.
@@ -73,11 +74,10 @@ final class Command: Sendable {
       let all = arguments[1..<max(1, last < 0 ? arguments.count + last + 1 : last + 1)]
       return step == 1 ? all : stride(from: 1, to: all.endIndex, by: step).map { all[$0] }[...]
     case .trailing(let first): return arguments[first...]
-    case .counted(let place, let hasTarget):
-      guard let count = Numbers.integer(arguments[place]), count >= 0, count < arguments.count - place else {
-        return []
-      }
-      let counted = arguments[(place + 1)...].prefix(count)
+    case .counted(let place, let hasTarget, let step):
+      let rest = arguments[(place + 1)...]
+      guard let count = Numbers.integer(arguments[place]), (0...rest.count / step).contains(count) else { return [] }
+      let counted = step == 1 ? rest.prefix(count) : (0..<count).map { rest[place + 1 + $0 * step] }[...]
       return hasTarget ? [arguments[1]] + counted : counted
     case .streams: return StreamReadOptions(of: arguments)?.keys[...] ?? []
     case .afterSubcommand: return arguments.dropFirst(2).prefix(1)
@@ -97,7 +97,7 @@ enum CommandTable {
   /// Those that clients may send.
   static let all: [Command] = [
     StringCommands.all, BitCommands.all, KeyCommands.all, DumpCommands.all, ExpiryCommands.all, KeyScans.all,
-    HashCommands.all,
+    HashCommands.all, FieldExpiryCommands.all, StringComparison.all, [BoundedIncrement.command],
     ListCommands.all, ListEdits.all, SetCommands.all, SortedSetCommands.all, SortedSetRanges.all, SetAlgebra.all,
     StreamCommands.all, StreamReads.all, ScriptCall.commands, SessionCommand.commands,
     GroupCommands.all, PendingCommands.all, HyperLogLogCommands.all, Sort.all, GeoCommands.all, GeoSearch.all,

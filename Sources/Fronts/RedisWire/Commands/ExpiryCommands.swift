@@ -6,10 +6,13 @@ struct ExpiryOption {
     case atSecond = "exat"
     case atMillisecond = "pxat"
 
+    var isInSeconds: Bool { self == .seconds || self == .atSecond }
+    var isRelative: Bool { self == .seconds || self == .milliseconds }
+
     /// The time that an amount names; nil where it overflows.
     func time(_ amount: Int, now: Int) -> Int? {
-      let (span, tooLong) = amount.multipliedReportingOverflow(by: self == .seconds || self == .atSecond ? 1000 : 1)
-      let (time, tooLate) = span.addingReportingOverflow(self == .seconds || self == .milliseconds ? now : 0)
+      let (span, tooLong) = amount.multipliedReportingOverflow(by: isInSeconds ? 1000 : 1)
+      let (time, tooLate) = span.addingReportingOverflow(isRelative ? now : 0)
       return tooLong || tooLate ? nil : time
     }
   }
@@ -62,10 +65,10 @@ enum ExpiryCommands {
     }
   }
 
-  private enum Condition: String {
+  enum Condition: String {
     case nx, xx, gt, lt
 
-    /// A key without an expiry lasts for ever.
+    /// A key or field without an expiry lasts for ever.
     func holds(for time: Int, replacing old: Int?) -> Bool {
       guard let old else { return self == .nx || self == .lt }
       return self == .xx || self == .gt && time > old || self == .lt && time < old
@@ -94,8 +97,8 @@ enum ExpiryCommands {
       let head = try space.head(try args.next())
       guard head.exists else { return .integer(-2) }
       guard let expiry = head.expiry else { return .integer(-1) }
-      let time = unit == .seconds || unit == .milliseconds ? expiry - space.now : expiry
-      if unit == .milliseconds || unit == .atMillisecond { return .integer(time) }
+      let time = unit.isRelative ? expiry - space.now : expiry
+      if !unit.isInSeconds { return .integer(time) }
       return .integer(time / 1000 + (time % 1000 >= 500 ? 1 : 0))
     }
   }

@@ -8,13 +8,15 @@ enum InternalCommands {
   static let unchanged = Command.read("*unchanged", 3, hasVersion)
   /// `key`: deletes its head if that has expired. The commands of the sweeper reply how many rows went.
   static let expire = Command.write("*expire", 2, deleteExpired)
+  /// `key`: deletes some expired fields of a hash. It replies the key, too, if more are left.
+  static let expireFields = Command.write("*fields", 2, deleteExpiredFields)
   /// `key generation member`: deletes some rows of a dead generation, from a member on. It replies where to go on, if anywhere.
   static let purge = Command.write("*purge", 4, deleteDead)
   /// `key`: extends the unfinished `RankIndex` of a sorted set. It replies the key, too, if more is left to do.
   static let index = Command.write("*index", 2, extendIndex)
 
   static func command(named name: Bytes) -> Command? {
-    [watch, unchanged, expire, purge, index, Receipt.confirm, Receipt.redeliver].first {
+    [watch, unchanged, expire, expireFields, purge, index, Receipt.confirm, Receipt.redeliver].first {
       $0.name.utf8.elementsEqual(name)
     }
   }
@@ -25,21 +27,38 @@ enum InternalCommands {
 
   /// A key that does not exist gets a row with a version. Creating and deleting the key then leaves none.
   private static func versions(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let keys = args.rest()
+    let offsets = try keys.map { try fieldOffset(of: $0, in: space) }
     var versions: [Reply] = []
-    for key in args.rest() {
+    for (key, offset) in zip(keys, offsets) {
       var head = try space.head(key)
       if !head.exists, (head.expiry ?? 0) < space.now + watchMilliseconds {
         if head.version == 0 { head.version = space.random() }
         head.expiry = space.now + 2 * watchMilliseconds
         space.buffer.set(head.row, at: head.documentKey, in: head.table)
       }
-      versions.append(.integer(head.version))
+      versions.append(.integer(head.version &- offset))
     }
     return .array(versions)
   }
 
   private static func hasVersion(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
-    .flag(try space.head(try args.next()).version == args.integer())
+    let key = try args.next()
+    return .flag(try space.head(key).version &- fieldOffset(of: key, in: space) == args.integer())
+  }
+
+  /// A field that expires changes its key, and writes nothing. So the count of expired fields is a part of the version that
+  /// `WATCH` compares. It is shifted, so that writes do not make up for it.
+  private static func fieldOffset(of key: Bytes, in space: Keyspace) throws -> Int {
+    let head = try space.head(key)
+    return (head.size - (try NamedMembers(head: head, space: space).count())) << 32
+  }
+
+  private static func deleteExpiredFields(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let head = try space.head(try args.next(), of: .hash)
+    let hash = try HashEdit(head, fields: [], expiredMax: purgedRowsMax / 2, in: space)
+    try hash.save()
+    return .array([.integer(2 * hash.expiredCount)] + (hash.expiredCount < purgedRowsMax / 2 ? [] : [.bulk(head.key)]))
   }
 
   private static func deleteExpired(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {

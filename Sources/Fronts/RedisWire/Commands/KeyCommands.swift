@@ -81,6 +81,7 @@ enum KeyCommands {
   private static func replacing(_ old: Head, like source: Head, in space: Keyspace) -> Head {
     var target = space.replacing(old, by: source.kind)
     target.expiry = source.expiry
+    target.fields = source.fields
     target.size = source.size
     target.position = source.position
     target.value = source.value

@@ -7,6 +7,8 @@ struct ScanOptions {
   let cursor: UInt16?
   private(set) var count = 10
   private(set) var type: String?
+  /// The values of fields, or the scores of members.
+  private(set) var wantsDetails = true
   private var pattern: Glob?
 
   init(cursor text: Bytes) throws {
@@ -14,14 +16,17 @@ struct ScanOptions {
     cursor = UInt16(exactly: number)
   }
 
-  mutating func read(_ args: inout Arguments, allowsType: Bool = false) throws {
+  /// - Parameter kind: of the collection; nil for the keys.
+  mutating func read(_ args: inout Arguments, of kind: Head.Kind?) throws {
     while !args.isAtEnd {
       if args.take("count", before: 1) {
         count = try args.integer()
         guard count > 0 else { throw CommandError.syntax }
       } else if args.take("match", before: 1) {
         pattern = try Glob(try args.next())
-      } else if allowsType, args.take("type", before: 1) {
+      } else if kind == .hash && args.take("novalues") || kind == .sortedSet && args.take("noscores") {
+        wantsDetails = false
+      } else if kind == nil, args.take("type", before: 1) {
         type = try args.next().keyword
       } else {
         throw CommandError.syntax
@@ -100,7 +105,7 @@ enum KeyScans {
 
   private static func scan(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     var options = try ScanOptions(cursor: try args.next())
-    try options.read(&args, allowsType: true)
+    try options.read(&args, of: nil)
     let start = ScanOptions.Progress()
     guard let cursor = options.cursor else { return start.reply }
     return try walk(from: cursor, expecting: min(options.count, 1 << 20) + 32, in: space, start) { page, head, row in

@@ -6,6 +6,22 @@ struct NamedMembers {
   /// A collection of this size comes in one page, as in Redis.
   private static var smallCount: Int { 128 }
 
+  /// Without the fields that have expired.
+  func count() throws -> Int {
+    let expired = try expiredCount()
+    if expired > 0 { try space.metExpiredField(of: head) }
+    return head.size - expired
+  }
+
+  /// Of the fields that have expired and still have rows.
+  func expiredCount() throws -> Int {
+    guard let fields = head.fields, fields.mayHaveExpired else { return 0 }
+    return try space.walk(fields.entries(through: fields.now - 1), of: head, 0) { count, _ in
+      count += 1
+      return true
+    }
+  }
+
   /// In the order that Redis has for a small collection: fields as they were added, integers and scores ascending.
   func all() throws -> [Member] {
     let members = try space.collect(head.kind == .sortedSet ? Member.ordered : Member.named, of: head)
@@ -35,7 +51,7 @@ struct NamedMembers {
       let key = try args.next()
       var options = try ScanOptions(cursor: try args.next())
       let head = try space.head(key, of: kind)
-      if head.exists { try options.read(&args) }
+      if head.exists { try options.read(&args, of: kind) }
       return try NamedMembers(head: head, space: space).page(options)
     }
   }
@@ -44,7 +60,9 @@ struct NamedMembers {
     func add(_ member: Member, to page: inout ScanOptions.Progress) {
       guard options.matches(member.name) else { return }
       page.items.append(.bulk(member.name))
-      if let detail = member.score.map(Numbers.text) ?? member.value { page.items.append(.bulk(detail)) }
+      if options.wantsDetails, let detail = member.score.map(Numbers.text) ?? member.value {
+        page.items.append(.bulk(detail))
+      }
     }
     var start = ScanOptions.Progress()
     if head.size <= Self.smallCount {
@@ -54,7 +72,9 @@ struct NamedMembers {
     guard let cursor = options.cursor else { return start.reply }
     let expected = min(options.count, head.size) + head.size >> 15 + 8
     return try space.walk(Self.named(from: cursor), of: head, expecting: expected, start) { page, member in
-      guard page.admits(bucket: member.bucket, count: options.count) else { return false }
+      let isAlive = try space.isAlive(member, in: head)
+      guard page.admits(bucket: member.bucket, count: options.count, isDead: !isAlive) else { return false }
+      guard isAlive else { return true }
       try space.source.hold(bytes: member.byteCount)
       add(member, to: &page)
       return true
@@ -92,6 +112,8 @@ struct NamedMembers {
 
   /// `HLEN`, `SCARD` and their kin.
   static func count(_ name: String, of kind: Head.Kind) -> Command {
-    .read(name, 2) { args, space in .integer(try space.head(try args.next(), of: kind).size) }
+    .read(name, 2) { args, space in
+      .integer(try NamedMembers(head: try space.head(try args.next(), of: kind), space: space).count())
+    }
   }
 }

@@ -51,6 +51,7 @@ struct RandomDraw {
     let start = (found: try space.steps.once { [Member?](repeating: nil, count: count) }, cell: -1, place: 0)
     return try space.walk(parts: probes.keys.sorted().map { id(of: $0)..<id(of: $0 + 1) }, of: head, start) {
       state, member in
+      guard try space.isAlive(member, in: head) else { return true }
       let place = member.bucket >> shift == state.cell ? state.place + 1 : 0
       state.cell = member.bucket >> shift
       state.place = place

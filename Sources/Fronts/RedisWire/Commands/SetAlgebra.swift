@@ -3,14 +3,11 @@ import Keys
 /// Unions, intersections and differences of sets and sorted sets. The result is made in memory.
 struct SetAlgebra {
   private enum Operation: String, CaseIterable { case union, inter, diff }
-  private enum Aggregate: String { case sum, min, max }
+  private enum Aggregate: String { case sum, min, max, count }
 
   private struct Operand {
     let head: Head
     var weight = 1.0
-
-    /// A member of a plain set has the score 1.
-    func score(of member: Member) -> Double { (member.score ?? 1) * weight }
   }
 
   private let operation: Operation
@@ -48,7 +45,9 @@ struct SetAlgebra {
     let ordered = operation == .diff ? operands : operands.sorted { $0.head.size < $1.head.size }
     if operation == .union { return try union(of: ordered) }
     var members = try space.collect(Member.named, of: ordered[0].head)
-    members = try space.steps.once { members.map { Member(id: $0.id, score: Self.number(ordered[0].score(of: $0))) } }
+    members = try space.steps.once {
+      members.map { Member(id: $0.id, score: Self.number(score(of: $0, in: ordered[0]))) }
+    }
     for operand in ordered.dropFirst() { members = try narrow(members, by: operand) }
     return members
   }
@@ -59,7 +58,7 @@ struct SetAlgebra {
       var (members, places): ([Member], [Bytes: Int]) = ([], [:])
       for (operand, part) in zip(operands, parts) {
         for member in part {
-          let score = Self.number(operand.score(of: member))
+          let score = Self.number(self.score(of: member, in: operand))
           if let place = places[member.id] {
             members[place].score = combined(members[place].score ?? 0, score)
           } else {
@@ -79,16 +78,21 @@ struct SetAlgebra {
       for (member, other) in zip(part, try space.members(part.map(\.id), of: operand.head)) {
         if operation == .diff, other == nil { state.kept.append(member) }
         guard operation == .inter, let other else { continue }
-        state.kept.append(Member(id: member.id, score: combined(member.score ?? 0, operand.score(of: other))))
+        state.kept.append(Member(id: member.id, score: combined(member.score ?? 0, score(of: other, in: operand))))
       }
       state.rest = state.rest.dropFirst(part.count)
       return !state.rest.isEmpty
     }.kept
   }
 
+  /// A member of a plain set has the score 1, and so has any member that is counted.
+  private func score(of member: Member, in operand: Operand) -> Double {
+    (aggregate == .count ? 1 : member.score ?? 1) * operand.weight
+  }
+
   private func combined(_ first: Double, _ second: Double) -> Double {
     switch aggregate {
-    case .sum: Self.number(first + second)
+    case .sum, .count: Self.number(first + second)
     case .min: second < first ? second : first
     case .max: second > first ? second : first
     }

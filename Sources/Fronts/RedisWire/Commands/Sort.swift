@@ -130,6 +130,9 @@ struct Sort {
     let hashes = heads.compactMap { $0?.kind == .hash ? $0 : nil }
     let places = try hashes.map { try space.documentKey(of: field, in: $0) }
     var fields = try space.members(at: places, in: table)[...]
-    return heads.map { $0?.kind == .hash ? fields.removeFirst()?.value : nil }
+    return try heads.map { head in
+      guard let head, head.kind == .hash, let field = fields.removeFirst() else { return nil }
+      return try space.isAlive(field, in: head) ? field.value : nil
+    }
   }
 }

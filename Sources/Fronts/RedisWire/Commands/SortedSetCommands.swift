@@ -2,7 +2,7 @@
 enum SortedSetCommands {
   static let all: [Command] = [
     .write("zadd", -4, add), .write("zincrby", 4, add), .write("zrem", -3, remove), .read("zscore", 3, scores),
-    .read("zmscore", -3, scores), .read("zrank", 3, rank), .read("zrevrank", 3, rank),
+    .read("zmscore", -3, scores), .read("zrank", -3, rank), .read("zrevrank", -3, rank),
     pop("zpopmin", lowest: true), pop("zpopmax", lowest: false), blockingPop("bzpopmin", lowest: true),
     blockingPop("bzpopmax", lowest: false), .write("zmpop", -4, keys: .counted(at: 1), popAny),
     .write("bzmpop", -5, keys: .counted(at: 2), awaits: .sortedSet, popAny),
@@ -89,12 +89,19 @@ enum SortedSetCommands {
   }
 
   private static func rank(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
-    let set = SortedSet(try space.head(try args.next(), of: .sortedSet), in: space)
+    guard args.remainingCount <= 3 else { throw CommandError.arity(args.command) }
+    let key = try args.next()
     let name = try args.next()
-    guard let score = try set.scores(of: [name])[0] else { return .null }
+    let withScore = args.take("withscore")
+    try args.requireEnd()
+    let set = SortedSet(try space.head(key, of: .sortedSet), in: space)
+    guard let score = try set.scores(of: [name])[0] else { return withScore ? .nullArray : .null }
     let id = SortedSet.id(name, score)
-    if args.all[0].isKeyword("zrank") { return .integer(try set.count(Member.ordered.lowerBound..<Member.ID(id))) }
-    return .integer(try set.count(Member.ID(id + [0])..<Member.ordered.upperBound))
+    let before =
+      args.all[0].isKeyword("zrank")
+      ? Member.ordered.lowerBound..<Member.ID(id) : Member.ID(id + [0])..<Member.ordered.upperBound
+    let rank = Reply.integer(try set.count(before))
+    return withScore ? .array([rank, .double(score)]) : rank
   }
 
   private static func pop(_ name: String, lowest: Bool) -> Command {

@@ -34,14 +34,7 @@ struct Stream {
   func save() { space.save(currentHead) }
 
   /// Stores the head after a change that touches no entry. That wakes no reader, and `WATCH` ignores it, as in Redis.
-  func stamp() throws {
-    if head.isNew { return save() }
-    let key = head.documentKey
-    let old = try space.buffer.changes[key]?.row ?? space.source.head(of: head.key, at: key, in: head.table)
-    var row = currentHead.row
-    row[.score] = old?[.score] ?? .null
-    space.buffer.set(Head.stamped(row, of: head.key), at: key, in: head.table)
-  }
+  func stamp() throws { if head.isNew { save() } else { try space.stamp(currentHead) } }
 
   func wakeReaders() { space.readyKeys.append(ReadyKey(database: head.table.database, kind: .stream, key: head.key)) }
 
@@ -132,10 +125,40 @@ struct Stream {
     (lastID, addedCount, head.size) = (id, min(addedCount, .max - 1) + 1, head.size + 1)
   }
 
-  /// Deletes the oldest entries, in steps.
+  /// Deletes the oldest entries that a policy lets go.
   /// - Returns: how many went.
-  mutating func trim(through last: StreamID, limit: Int) throws -> Int {
+  mutating func trim(through last: StreamID, limit: Int, _ policy: EntryDeletion.Policy) throws -> Int {
     guard limit > 0 else { return 0 }
+    if policy == .keepref || groupCount == 0 { return try trim(through: last, limit: limit) }
+    var deletion = try EntryDeletion(from: self, policy)
+    let last = min(last, deletion.lastDeletable)
+    var next: StreamID? = .zero
+    var count = min(limit, head.size)
+    var floor: Int?
+    while let first = next, deletion.deleted.count < limit {
+      let found = try entryIDs(from: first, through: last, limit: count)
+      floor = floor ?? found.first?.order
+      try deletion.lookUp(found, existing: found)
+      for id in found where deletion.deleted.count < limit { _ = deletion.delete(id) }
+      next = found.count < count ? nil : found.last?.next
+      count *= 2
+    }
+    self = try deletion.save()
+    head.position = floor ?? head.position
+    return deletion.deleted.count
+  }
+
+  private func entryIDs(from first: StreamID, through last: StreamID, limit: Int) throws -> [StreamID] {
+    try space.walk(ids(from: first, through: last), of: head, expecting: limit, [StreamID]()) { found, entry in
+      try space.source.hold(bytes: RedisLimits.overheadBytes)
+      found.append(StreamID(of: entry))
+      return found.count < limit
+    }
+  }
+
+  /// Deletes the oldest entries, in steps and in bounded memory.
+  /// - Returns: how many went.
+  private mutating func trim(through last: StreamID, limit: Int) throws -> Int {
     let start = (count: 0, lastOrder: head.position)
     let end = try space.walk(ids(from: .zero, through: last), of: head, expecting: limit, start) { state, entry in
       try space.delete(entry.id, from: head)

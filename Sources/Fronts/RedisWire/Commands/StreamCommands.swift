@@ -2,6 +2,7 @@
 enum StreamCommands {
   static let all: [Command] = [
     .write("xadd", -5, add), .write("xtrim", -4, trim), .write("xdel", -3, delete), .write("xsetid", -3, setID),
+    .write("xdelex", -5, deleteByPolicy), .write("xackdel", -6, deleteByPolicy),
   ]
 
   /// `MAXLEN` or `MINID`. Apus trims exactly also for `~`, which allows that.
@@ -10,11 +11,16 @@ enum StreamCommands {
     private var firstID: StreamID?
     private var limit: Int?
     private var isApproximate = false
+    private var policy: EntryDeletion.Policy?
 
     var isGiven: Bool { length != nil || firstID != nil }
 
     /// - Returns: false where the next argument is no such option.
     mutating func read(_ args: inout Arguments) throws -> Bool {
+      if policy == nil, let given = try EntryDeletion.Policy(&args) {
+        policy = given
+        return true
+      }
       if args.take("limit", before: 1) {
         limit = try args.integer(from: 0, else: "The LIMIT argument must be >= 0.")
         return true
@@ -41,9 +47,10 @@ enum StreamCommands {
 
     func apply(to stream: inout Stream) throws -> Int {
       let most = limit == 0 ? .max : limit ?? .max
-      if let length { return try stream.trim(through: .last, limit: min(most, stream.head.size - length)) }
+      let policy = policy ?? .keepref
+      if let length { return try stream.trim(through: .last, limit: min(most, stream.head.size - length), policy) }
       guard let last = firstID?.previous else { return 0 }
-      return try stream.trim(through: last, limit: most)
+      return try stream.trim(through: last, limit: most, policy)
     }
   }
 
@@ -104,21 +111,62 @@ enum StreamCommands {
   }
 
   private static func delete(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
-    var stream = Stream(try space.head(try args.next(), of: .stream), in: space)
+    let stream = Stream(try space.head(try args.next(), of: .stream), in: space)
     guard stream.head.exists else { return .integer(0) }
-    let ids = try args.rest().map { try StreamID($0).memberID }
+    return .integer(try delete(args.rest(), from: stream, .keepref).count { $0 == true })
+  }
+
+  /// `XDELEX` and `XACKDEL`.
+  private static func deleteByPolicy(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let stream = Stream(try space.head(try args.next(), of: .stream), in: space)
+    let name = args.all[0].isKeyword("xackdel") ? try args.next() : nil
+    var policy: EntryDeletion.Policy?
+    var ids: [Bytes] = []
+    while !args.isAtEnd {
+      if policy == nil, let given = try EntryDeletion.Policy(&args) {
+        policy = given
+        continue
+      }
+      guard args.take("ids", before: 1) else { throw CommandError.syntax }
+      let count = try args.integer(from: 1, else: "Number of IDs must be a positive integer")
+      guard count <= args.remainingCount else {
+        throw CommandError("The `numids` parameter must match the number of arguments")
+      }
+      ids = try args.next(count)
+    }
+    let group = try name.flatMap(stream.group)
+    guard stream.head.exists, name == nil || group != nil else { return .array(ids.map { _ in .integer(-1) }) }
+    let results = try delete(ids, from: stream, policy ?? .keepref, acknowledger: group)
+    return .array(results.map { .integer($0.map { $0 ? 1 : -1 } ?? 2) })
+  }
+
+  /// - Parameter acknowledger: a group that first acknowledges each entry. Other entries than its pending ones stay.
+  /// - Returns: for each id, whether it was found; nil where the policy has kept its entry.
+  private static func delete(
+    _ texts: [Bytes], from stream: Stream, _ policy: EntryDeletion.Policy, acknowledger: ConsumerGroup? = nil
+  ) throws -> [Bool?] {
+    let ids = try texts.map { try StreamID($0) }
+    var stream = stream
     // A queue deletes its oldest entries one by one.
     if (stream.addedCount - stream.head.size) % Stream.passedRowsMax + ids.count >= Stream.passedRowsMax {
       stream.head.position = try stream.firstID().order
     }
-    var deleted: Set<Bytes> = []
-    for case let entry? in try space.members(ids, of: stream.head) where deleted.insert(entry.id).inserted {
-      try space.delete(entry.id, from: stream.head)
-      stream.greatestDeletedID = max(stream.greatestDeletedID, StreamID(of: entry))
+    var deletion = try EntryDeletion(from: stream, policy, acknowledger: acknowledger)
+    // A command that starts again must not see what its own steps have deleted.
+    let existing = try stream.space.steps.once {
+      try stream.space.members(ids.map(\.memberID), of: stream.head).compactMap { $0.map(StreamID.init(of:)) }
     }
-    stream.head.size -= deleted.count
-    if !deleted.isEmpty { stream.save() }
-    return .integer(deleted.count)
+    try deletion.lookUp(ids, existing: existing)
+    let results = ids.map { id -> Bool? in
+      guard acknowledger != nil else { return deletion.delete(id) }
+      return deletion.acknowledge(id) ? deletion.delete(id).map { _ in true } : false
+    }
+    stream = try deletion.save()
+    if let last = deletion.deleted.max() {
+      stream.greatestDeletedID = max(stream.greatestDeletedID, last)
+      stream.save()
+    }
+    return results
   }
 
   private static func setID(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {

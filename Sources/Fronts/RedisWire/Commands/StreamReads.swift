@@ -30,10 +30,12 @@ enum StreamReads {
       guard head.kind == .stream || !head.exists || space.mode == .woken else { throw CommandError.wrongType }
       let stream = Stream(head, in: space)
       if text.isKeyword(">") { throw CommandError("The > ID can be specified only when calling XREADGROUP") }
-      let seen = text.isKeyword("$") ? stream.lastID : try StreamID(text)
+      let wantsLast = text.isKeyword("+")
+      let seen = wantsLast || text.isKeyword("$") ? stream.lastID : try StreamID(text)
       again.append(seen.text)
-      guard head.kind == .stream, seen < stream.lastID, let first = seen.next else { continue }
-      let entries = try stream.entries(from: first, limit: options.limit)
+      guard head.kind == .stream else { continue }
+      var entries = wantsLast ? try stream.entries(isBackward: true, limit: 1) : []
+      if seen < stream.lastID, let first = seen.next { entries = try stream.entries(from: first, limit: options.limit) }
       if !entries.isEmpty { found += [.bulk(head.key), .array(try entries.map(Stream.reply))] }
     }
     if !found.isEmpty { return .aggregate(.keyed, found) }

@@ -5,7 +5,8 @@ enum StringCommands {
     .write("set", -3, set), .write("setnx", 3, setIfAbsent), .write("setex", 4, setExpiring),
     .write("psetex", 4, setExpiring), .write("getset", 3, exchange), .write("getdel", 2, getAndDelete),
     .write("getex", -2, getAndExpire), .write("mset", -3, keys: .leading(last: -1, step: 2), setMany),
-    .write("msetnx", -3, keys: .leading(last: -1, step: 2), setMany), .write("append", 3, append),
+    .write("msetnx", -3, keys: .leading(last: -1, step: 2), setMany),
+    .write("msetex", -4, keys: .counted(at: 1, step: 2), setManyExpiring), .write("append", 3, append),
     .write("setrange", 4, setRange), .write("incr", 2, increment), .write("decr", 2, increment),
     .write("incrby", 3, increment), .write("decrby", 3, increment), .write("incrbyfloat", 3, incrementByFloat),
   ]
@@ -58,23 +59,12 @@ enum StringCommands {
 
   private static func set(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let (key, new) = (try args.next(), try args.next())
-    var (mustExist, returnsOld, expiry): (Bool?, Bool, ExpiryOption) = (nil, false, ExpiryOption())
-    while !args.isAtEnd {
-      if mustExist != true, args.take("nx") {
-        mustExist = false
-      } else if mustExist != false, args.take("xx") {
-        mustExist = true
-      } else if args.take("get") {
-        returnsOld = true
-      } else {
-        try expiry.read(&args, plainWord: "keepttl")
-      }
-    }
-    let end = try expiry.time(now: space.now, command: "set")
-    let head = returnsOld ? try space.head(key, of: .string) : try space.head(key)
-    let old = returnsOld ? try value(of: head, in: space) : nil
-    if let mustExist, mustExist != head.exists { return old ?? .null }
-    store(new, at: head, expiry: expiry.isPlain && head.exists ? head.expiry : end, in: space)
+    let options = try SetOptions(&args, now: space.now)
+    let head = options.returnsOld || options.comparison != nil ? try space.head(key, of: .string) : try space.head(key)
+    let old = options.returnsOld ? try value(of: head, in: space) : nil
+    guard options.mustExist ?? head.exists == head.exists, try options.comparison?.holds(for: head, in: space) ?? true
+    else { return old ?? .null }
+    store(new, at: head, expiry: options.expiry(replacing: head), in: space)
     return old ?? .ok
   }
 
@@ -125,16 +115,30 @@ enum StringCommands {
 
   private static func setMany(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     guard args.remainingCount % 2 == 0 else { throw CommandError.arity(args.command) }
-    let all = args.all
-    let heads = try space.heads(stride(from: 1, to: all.count, by: 2).map { all[$0] })
-    let isConditional = all[0].isKeyword("msetnx")
-    if isConditional, heads.contains(where: \.exists) { return .integer(0) }
+    let isConditional = args.all[0].isKeyword("msetnx")
+    let hasStored = try store(pairs: args.rest(), mustExist: isConditional ? false : nil, in: space) { _ in nil }
+    return isConditional ? .flag(hasStored) : .ok
+  }
+
+  private static func setManyExpiring(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let count = try args.integer(from: 1, else: "invalid numkeys value")
+    guard count <= args.remainingCount / 2 else { throw CommandError("wrong number of key-value pairs") }
+    let pairs = try args.next(2 * count)
+    let options = try SetOptions(&args, now: space.now)
+    return .flag(try store(pairs: pairs, mustExist: options.mustExist, in: space, expiry: options.expiry))
+  }
+
+  /// Stores all keys with their values, or none.
+  private static func store(pairs: [Bytes], mustExist: Bool?, in space: Keyspace, expiry: (Head) -> Int?) throws -> Bool
+  {
+    let heads = try space.heads(stride(from: 0, to: pairs.count, by: 2).map { pairs[$0] })
+    if let mustExist, heads.contains(where: { $0.exists != mustExist }) { return false }
     // Of a key that is named twice, the earlier value would leave chunks behind.
     var seen: Set<Bytes> = []
     for (place, head) in heads.enumerated().reversed() where seen.insert(head.key).inserted {
-      store(all[2 * place + 2], at: head, expiry: nil, in: space)
+      store(pairs[2 * place + 1], at: head, expiry: expiry(head), in: space)
     }
-    return isConditional ? .integer(1) : .ok
+    return true
   }
 
   // MARK: Changing

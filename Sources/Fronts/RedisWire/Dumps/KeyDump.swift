@@ -22,11 +22,7 @@ struct KeyDump {
       let list = List(head: head, space: space)
       try write(list.ids(list.indices), as: .list) { writer.add($0.value ?? []) }
     case .set: try write(Member.named, as: .set) { writer.add($0.name) }
-    case .hash where head.size <= Self.orderedFieldsMax:
-      let fields = try NamedMembers(head: head, space: space).all()
-      try requireSize(fields.count)
-      try begin(.hash) { fields.forEach(add(field:)) }
-    case .hash: try write(Member.named, as: .hash, add(field:))
+    case .hash: try writeHash()
     case .sortedSet:
       try write(Member.named, as: .sortedSet) { member in
         writer.add(member.name)
@@ -41,15 +37,31 @@ struct KeyDump {
     }
   }
 
-  private func add(field: Member) {
-    writer.add(field.name)
-    writer.add(field.value ?? [])
+  private func writeHash() throws {
+    let hash = NamedMembers(head: head, space: space)
+    // A file is a snapshot, in which no expiry needs to be final.
+    let size = isForFile ? head.size - (try hash.expiredCount()) : try hash.count()
+    let isOrdered = head.size <= Self.orderedFieldsMax
+    try begin(.hash, count: size)
+    let start = (count: 0, held: [Member]())
+    let end = try space.walk(Member.named, of: head, expecting: head.size + 1, start) { state, field in
+      if head.fields?.hasExpired(field) == true { return true }
+      if isOrdered || !isForFile { try space.source.hold(bytes: field.byteCount) }
+      if isOrdered { state.held.append(field) } else { add(field: field) }
+      state.count += 1
+      return true
+    }
+    try requireSize(end.count + head.size - size)
+    try space.steps.each(of: 0..<1) { _ in end.held.sorted { $0.position ?? 0 < $1.position ?? 0 }.forEach(add(field:))
+    }
   }
 
-  private func begin(_ type: RDBType, _ more: () -> Void = {}) throws {
+  private func add(field: Member) { writer.add(field: field.name, value: field.value ?? [], expiry: field.expiry) }
+
+  private func begin(_ type: RDBType, count: Int? = nil, _ more: () -> Void = {}) throws {
     try space.steps.each(of: 0..<1) { _ in
       if isForFile, let expiry = head.expiry { writer.add(expiry: expiry) }
-      writer.begin(type, key: isForFile ? head.key : nil, count: head.size)
+      writer.begin(type, key: isForFile ? head.key : nil, count: count ?? head.size, expiryBase: head.fields?.floor)
       more()
     }
   }

@@ -15,12 +15,7 @@ struct KeyRestore {
     case .list(let items):
       space.save(try fill(.list, items.count) { Member(id: Member.id(at: $0), value: items[$0], position: $0) })
     case .set(let names): space.save(try fill(.set, names.count) { Member(id: try Member.id(named: names[$0])) })
-    case .hash(let fields, let values):
-      var head = try fill(.hash, fields.count) {
-        Member(id: try Member.id(named: fields[$0]), value: values[$0], position: $0)
-      }
-      head.position = fields.count
-      space.save(head)
+    case .hash(let names, let values, let expiries): try storeHash(names, values, expiries)
     case .sortedSet(let names, let scores):
       let members = try space.steps.once {
         try zip(names, scores).map { Member(id: try Member.id(named: $0), score: $1) }
@@ -37,6 +32,24 @@ struct KeyRestore {
     head.size = count
     try space.steps.each(of: 0..<count) { try space.put(try member($0), in: head) }
     return head
+  }
+
+  /// It leaves out the fields that have expired.
+  private func storeHash(_ names: [Bytes], _ values: [Bytes], _ expiries: [Bytes: Int]) throws {
+    let fields = try space.steps.once {
+      try names.indices.map {
+        Member(id: try Member.id(named: names[$0]), value: values[$0], position: $0, expiry: expiries[names[$0]])
+      }.filter { $0.expiry ?? .max >= space.now }
+    }
+    let entries = try space.steps.once { fields.compactMap(FieldExpiries.entry).sorted { $0.order < $1.order } }
+    if !entries.isEmpty { try old.table.requireExpiringFields() }
+    var head = try fill(.hash, fields.count) { fields[$0] }
+    try space.steps.each(of: entries.indices) { try space.put(entries[$0], in: head) }
+    head.position = names.count
+    if let first = entries.first, let last = entries.last {
+      head.fields = FieldExpiries(count: entries.count, floor: first.order, latest: last.order, now: space.now)
+    }
+    space.save(head)
   }
 
   private func store(_ value: RDBStream) throws {
@@ -87,7 +100,12 @@ extension RedisLimits {
     case .foreign(let what): return "\(what) is not supported"
     case .set, .sortedSet: break
     case .string(let string): sizes = [string.count]
-    case .list(let items), .hash(_, let items): sizes = items.map(\.count)
+    case .list(let items): sizes = items.map(\.count)
+    case .hash(_, let values, let expiries):
+      if expiries.values.contains(where: { $0 > FieldExpiries.timeMax }) {
+        return "a field may expire by the year 4199"
+      }
+      sizes = values.map(\.count)
     case .stream(let stream):
       let names = stream.groups.flatMap { [$0.name] + $0.consumers.map(\.name) }
       if names.contains(where: { $0.count > groupNameBytesMax }) {

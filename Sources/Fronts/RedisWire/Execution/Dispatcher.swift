@@ -212,10 +212,12 @@ final class Dispatcher: Sendable {
     var (run, all, checked) = (Round(), Round(), checked)
     var hasScript = false
     let hasVersion13 = services.plane.catalog.hasRedisVersion13
+    let hasVersion14 = services.plane.catalog.hasRedisVersion14
     for request in requests {
       let database = request.calls[0].database
       let privileges = request.privileges
       guard request.calls.allSatisfy({ $0.database == database && $0.mayRunAtLeader }),
+        hasVersion14 || request.calls.allSatisfy(\.isInBatchesOfVersion13),
         hasVersion13 || request.calls.allSatisfy(\.command.isInBatchesOfVersion12)
       else { break }
       if checked?.table.database != database || checked?.privileges.isSuperset(of: privileges) != true {

@@ -34,7 +34,7 @@ struct Effects {
     var seen: Set<Bytes> = []
     for head in before where head.versionAfterExpiry != nil && space.source.locks {
       guard seen.insert(head.documentKey).inserted else { continue }
-      events.append(KeyEvent("expired", head, class: "x"))
+      events += KeyEvent.expiry(of: head)
       // The next command must not tell it again.
       guard try space.head(head.key, in: head.table.database).versionAfterExpiry == head.versionAfterExpiry else {
         continue

@@ -3,7 +3,7 @@ import Operations
 import Schema
 import Values
 
-/// Checks the heads that a read's snapshots show as expired. A writer that found one alive comes before the read, so the snapshot
+/// Checks the heads that a read's snapshots show as expired, or with an expired field. A writer that found one alive comes before the read, so the snapshot
 /// must have that writer's changes.
 struct ExpiryCheck {
   private let plane: any DataPlane
@@ -53,6 +53,7 @@ struct ExpiryCheck {
     hasher.combine(table.database)
     hasher.combine(head.bytes(.key))
     hasher.combine(Head.state(of: head))
+    hasher.combine(head.integer(.expiresAt))
     return hasher.finalize()
   }
 }

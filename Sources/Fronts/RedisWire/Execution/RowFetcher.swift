@@ -86,14 +86,16 @@ final class RowFetcher {
     }
   }
 
-  /// A script's clock stands still, but others may have found a key expired before the script locked it.
-  private func aged(_ head: Row, in table: KeyTable) -> Row {
-    guard let end = head.integer(.expiresAt), end < services.circumstances.milliseconds,
-      !heldDatabases.contains(table.database)
-    else { return head }
-    var head = head
-    head[.expiresAt] = .int8(0)
-    return head
+  /// A script's clock stands still, but others may have found a key or a field expired before the script locked it.
+  private func aged(_ row: Row, in table: KeyTable) -> Row {
+    guard row.integer(.expiresAt) != nil || row.integer(.position) ?? 0 < 0, !heldDatabases.contains(table.database)
+    else { return row }
+    let head = Head(row.bytes(.key), at: [], in: table, row: row, now: services.circumstances.milliseconds)
+    var row = row
+    if head.isExpired { row[.expiresAt] = .int8(0) }
+    // The value of such a hash has the time by which its fields are judged.
+    if head.fields != nil { row[.value] = head.row[.value] }
+    return row
   }
 
   /// Locks keys with and without rows in one order, tablet after tablet, so that two transactions do not wait for each other.

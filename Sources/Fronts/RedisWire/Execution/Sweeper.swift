@@ -4,10 +4,11 @@ import Schema
 import Tablet
 import Values
 
-/// Deletes the heads that have expired and the members of dead generations, in the tablets that this node leads.
+/// Deletes the heads and fields that have expired and the members of dead generations, in the tablets that this node leads.
 ///
 /// No command sees such rows, so the sweeper only frees space. It deletes through the log like any client, under the key's lock.
 /// On its way it gives the large sorted sets of cluster version 12 a `RankIndex`, and redelivers the element of each overdue `Receipt`.
+/// It also converts the schemas of cluster version 13.
 struct Sweeper: Sendable {
   let services: RedisServices
   let dispatcher: Dispatcher
@@ -18,17 +19,19 @@ struct Sweeper: Sendable {
   private static var graceMilliseconds: Int { 10_000 }
   private static var second: UInt64 { 1_000_000_000 }
 
-  /// Subscribers hear of an expiry when its head is deleted, so the sweeper then does not wait.
+  /// Subscribers hear of an expiry when its rows are deleted, so the sweeper then does not wait.
   private var tellsExpiry: Bool { KeyEvents(of: services.plane.catalog).tellsExpiry }
 
   /// Until the task is cancelled. Passes that find nothing come less and less often.
   func run() async {
     var pause = Self.second
     var slept: UInt64 = 0
+    var version = services.plane.catalog.clusterVersion
     while await dispatcher.loop.sleep(nanoseconds: dispatcher.loop.delay(every: Self.second)) {
       slept += Self.second
       let redelivers = !ClusterParameter.redeliveredLists.value(in: services.plane.catalog).isEmpty
-      guard slept >= pause || tellsExpiry || redelivers else { continue }
+      let isUpgraded = exchange(&version, with: services.plane.catalog.clusterVersion) < version
+      guard slept >= pause || tellsExpiry || redelivers || isUpgraded else { continue }
       slept = 0
       var count = 0
       for database in 0...RedisLimits.functionDatabase {
@@ -47,6 +50,10 @@ struct Sweeper: Sendable {
     }
     var count = 0
     for part in catalog.parts(of: table.relation) where await tablets.host(of: part.tablet.id).leads(part.tablet.id) {
+      if table.hasVersion14, table.format == .spreadKeys, part.range.contains(table.range(fromBucket: 0).lower) {
+        // A user's change of a view may prevent it. Commands then say what to do.
+        try? await services.define(DatabaseDefinition(of: database).conversion)
+      }
       count += try await sweep(part.range, of: table)
     }
     return count
@@ -87,6 +94,9 @@ struct Sweeper: Sendable {
       if row.isHead {
         head = Head(key, at: [], in: table, row: row, now: now)
         if head?.isExpired == true { calls.append(Call(internal: InternalCommands.expire, [key], in: table.database)) }
+        if head?.fields?.mayHaveExpired == true {
+          calls.append(Call(internal: InternalCommands.expireFields, [key], in: table.database))
+        }
         if let head, head.kind == .sortedSet, table.hasVersion13, RankIndex.isUnfinished(head) {
           calls.append(Call(internal: InternalCommands.index, [key], in: table.database))
         }

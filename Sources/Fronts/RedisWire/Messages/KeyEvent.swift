@@ -13,6 +13,12 @@ struct KeyEvent {
     self.letter = letter ?? Array("g$hlszt")[Int(head.kind.rawValue)]
   }
 
+  /// Of a head that has expired.
+  static func expiry(of head: Head) -> [KeyEvent] {
+    guard head.hasLostFields else { return [KeyEvent("expired", head, class: "x")] }
+    return [KeyEvent("hexpired", head, class: "h"), KeyEvent("del", head, class: "g")]
+  }
+
   /// The heads that a command may change.
   static func heads(of call: Call, in space: Keyspace) throws -> [Head] {
     var heads = try space.heads(Array(call.keys))
@@ -47,8 +53,9 @@ struct KeyEvent {
   private static let generic = ["del", "expire", "persist", "restore"]
 
   private static let otherNames = [
-    "incr": "incrby", "decr": "incrby", "decrby": "incrby", "bitfield": "setbit", "pfmerge": "pfadd", "hmset": "hset",
-    "hsetnx": "hset", "lpushx": "lpush", "rpushx": "rpush", "blpop": "lpop", "brpop": "rpop", "bzpopmin": "zpopmin",
+    "incr": "incrby", "decr": "incrby", "decrby": "incrby", "bitfield": "setbit", "pfmerge": "pfadd",
+    "xdelex": "xdel", "xackdel": "xdel", "lpushx": "lpush", "rpushx": "rpush", "blpop": "lpop", "brpop": "rpop",
+    "bzpopmin": "zpopmin",
     "bzpopmax": "zpopmax", "zincrby": "zincr", "geoadd": "zadd", "sort": "sortstore", "georadius": "georadiusstore",
     "georadiusbymember": "georadiusstore", "copy": "copy_to",
   ]
@@ -57,14 +64,17 @@ struct KeyEvent {
   private static func names(of call: Call, at place: Int, _ old: Head, _ new: Head) -> [String] {
     let words = call.arguments
     var name = otherNames[call.command.name] ?? call.command.name
+    // A `HashEdit` tells its own events.
+    if name.hasPrefix("h") { return [] }
     switch name {
     case "xgroup", "xreadgroup", "xack", "xclaim", "xautoclaim", "pfcount": return []
-    case "del", "unlink", "getdel", "getex", "expire", "pexpire", "expireat", "pexpireat":
+    case "del", "unlink", "delex", "delifeq", "getdel", "getex", "expire", "pexpire", "expireat", "pexpireat":
       return [!new.exists ? "del" : new.expiry == nil ? "persist" : "expire"]
-    case "set", "setnx", "setex", "psetex", "getset", "mset", "msetnx", "bitop":
+    case "set", "setnx", "setex", "psetex", "getset", "mset", "msetnx", "msetex", "bitop":
       let setsExpiry = new.expiry != nil && !words.dropFirst(3).contains { $0.isKeyword("keepttl") }
       return !new.exists ? ["del"] : setsExpiry ? ["set", "expire"] : ["set"]
     case "rename", "renamenx", "move": return [name.prefix(6) + (place == 0 ? "_from" : "_to")]
+    case "increx": return [new.exists ? "incrby" : "del"]
     case "xadd": return new.size > old.size ? [name] : [name, "xtrim"]
     case "zadd" where words.dropFirst(2).dropLast(2).contains { $0.isKeyword("incr") }:
       if words.dropFirst(2).dropLast(2).allSatisfy({ Numbers.double($0) == nil }) { name = "zincr" }

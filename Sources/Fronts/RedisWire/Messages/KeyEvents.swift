@@ -17,7 +17,7 @@ struct KeyEvents {
 
   var text: String { letters.replacing(Self.classes, with: "A") }
   var isOn: Bool { letters.contains("K") || letters.contains("E") }
-  var tellsExpiry: Bool { isOn && letters.contains("x") }
+  var tellsExpiry: Bool { isOn && (letters.contains("x") || letters.contains("h")) }
 
   func messages(for event: KeyEvent) -> [Publication] {
     guard letters.contains(event.letter) else { return [] }

@@ -14,7 +14,13 @@ struct DatabaseDefinition {
 
   /// Creates or replaces the views and functions. Their grants stay.
   var renewal: String {
-    ([lockedReadersText] + views + (functions + [writes.function]).map(text) + writes.triggers).joined(separator: ";\n")
+    let own = (functions + [writes.function, SchemaFormat.newest.function]).map(text)
+    return ([lockedReadersText] + views + own + writes.triggers).joined(separator: ";\n")
+  }
+
+  /// Takes a schema from `SchemaFormat.spreadKeys` to `expiringFields`. Its queries keep their results.
+  var conversion: String {
+    [keysView, hashesView, text(of: SchemaFormat.expiringFields.function)].joined(separator: ";\n")
   }
 
   private var writes: ViewWrites { ViewWrites(schema: schema) }
@@ -24,10 +30,10 @@ struct DatabaseDefinition {
   func isUntouched(_ schema: TableDescriptor, with objects: [TableDescriptor], orIn tablespace: TableID?) -> Bool {
     // Ids ascend, so an object that a user has created, also in the place of a dropped one, comes last.
     let objects = objects.sorted { $0.id < $1.id }
-    let later: [String?] = (lockedReaders + [writes.function]).map(\.body)
+    let later: [String?] = (lockedReaders + [writes.function, SchemaFormat.newest.function]).map(\.body)
     let bodies = objects.map(\.function?.body).filter { !later.contains($0) }.dropFirst(1 + views.count)
     guard let table = objects.first, table.name == KeyTable.name,
-      bodies.map({ $0 == getter(of: Self.headValue) ? getter(of: string) : $0 }) == functions.map(\.body)
+      bodies.map({ $0 == getter(of: Self.headValue) ? getter : $0 }) == functions.map(\.body)
     else { return false }
     // The table's version tells nothing: `FLUSHDB` and table locks raise it.
     return ([schema] + objects).allSatisfy { $0.access == .standard && $0.comments.isEmpty }
@@ -40,15 +46,8 @@ struct DatabaseDefinition {
 
   // MARK: Chunks and origins
 
-  /// Whether the views and `get` read them. A schema of an earlier release stays as it is, since its users may read `data`.
-  func isCurrent(in catalog: CatalogSnapshot) -> Bool {
-    let objects = catalog.objects(in: schema)
-    let body = getter(of: string)
-    return objects.contains { $0.function?.body == body }
-      && ["strings", "hashes", "lists", "sets", "sorted_sets"].allSatisfy { name in
-        objects.contains { $0.name == name && $0.view?.sql.contains("abs(") == true }
-      }
-  }
+  /// The body of `get`.
+  var getter: String { getter(of: string) }
 
   private static let headValue = "h.value"
 
@@ -121,27 +120,42 @@ struct DatabaseDefinition {
   private static let isHead = "h.generation = 0 AND h.member = ''::bytea"
   private static let isLive = "(h.expires_at IS NULL OR h.expires_at >= \(now))"
 
+  private static let expiry = """
+    CASE WHEN h.expires_at > 9e15 THEN 'infinity' ELSE to_timestamp(h.expires_at / 1000.0) END AS expires_at
+    """
+  private static let name = "substr(m.member, \(Member.namedHeaderBytes + 1))"
+  private static let isNamed = #"m.member < '\x01'::bytea"#
+
   private var views: [String] {
-    let names = Head.Kind.allCases.dropFirst().map { "WHEN \($0.rawValue) THEN '\($0.name)'" }.joined(separator: " ")
-    let expiry = """
-      CASE WHEN h.expires_at > 9e15 THEN 'infinity' ELSE to_timestamp(h.expires_at / 1000.0) END AS expires_at
+    [
+      keysView,
       """
-    let name = "substr(m.member, \(Member.namedHeaderBytes + 1))"
-    return [
-      """
-      CREATE OR REPLACE VIEW \(schema).keys AS
-      SELECT h.key, CASE h.type \(names) END AS type, coalesce(h.size, length(h.value)) AS size, \(expiry)
-      FROM \(schema).data h WHERE \(Self.isHead) AND h.type > 0 AND \(Self.isLive)
-      """,
-      """
-      CREATE OR REPLACE VIEW \(schema).strings AS SELECT h.key, \(lockableString) AS value, \(expiry)
+      CREATE OR REPLACE VIEW \(schema).strings AS SELECT h.key, \(lockableString) AS value, \(Self.expiry)
       FROM \(schema).data h WHERE \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
       """,
-      view("hashes", of: .hash, "\(name) AS field, m.value"),
+      hashesView,
       view("lists", of: .list, "m.position - h.position AS index, m.value"),
-      view("sets", of: .set, "\(name) AS member"),
-      view("sorted_sets", of: .sortedSet, "\(name) AS member, m.score") + #" AND m.member < '\x01'::bytea"#,
+      view("sets", of: .set, "\(Self.name) AS member"),
+      view("sorted_sets", of: .sortedSet, "\(Self.name) AS member, m.score") + " AND \(Self.isNamed)",
     ]
+  }
+
+  /// The negative position of a hash is the floor of its `FieldExpiries`.
+  private var keysView: String {
+    let names = Head.Kind.allCases.dropFirst().map { "WHEN \($0.rawValue) THEN '\($0.name)'" }.joined(separator: " ")
+    return """
+      CREATE OR REPLACE VIEW \(schema).keys AS
+      SELECT h.key, CASE h.type \(names) END AS type,
+        CASE WHEN h.type = \(Head.Kind.hash.rawValue) AND h.position < 0 AND h.position > -\(Self.now)
+        THEN h.size - (SELECT count(*) FROM \(schema).data m WHERE \(Origin.joinCondition) AND m.expires_at < \(Self.now))
+        ELSE coalesce(h.size, length(h.value)) END AS size, \(Self.expiry)
+      FROM \(schema).data h WHERE \(Self.isHead) AND h.type > 0 AND \(Self.isLive)
+      """
+  }
+
+  private var hashesView: String {
+    view("hashes", of: .hash, "\(Self.name) AS field, m.value")
+      + " AND \(Self.isNamed) AND (m.expires_at IS NULL OR m.expires_at >= \(Self.now))"
   }
 
   private func view(_ name: String, of kind: Head.Kind, _ columns: String) -> String {
@@ -155,7 +169,7 @@ struct DatabaseDefinition {
   /// They write only heads. The members and chunks of a key that they replace are left to the sweeper.
   private var functions: [Function] {
     [
-      ("get(key bytea) RETURNS bytea LANGUAGE sql STABLE", getter(of: string)),
+      ("get(key bytea) RETURNS bytea LANGUAGE sql STABLE", getter),
       (
         "set(key bytea, value bytea, ttl interval DEFAULT NULL) RETURNS void LANGUAGE plpgsql",
         """

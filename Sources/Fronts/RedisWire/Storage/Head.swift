@@ -27,8 +27,10 @@ package struct Head {
   var kind = Kind.none
   /// Random for a new key, and one more after each write; 0 where the key has no row that counts.
   var version = 0
-  /// The last millisecond in which the key exists.
+  /// The last millisecond in which the key may exist.
   var expiry: Int?
+  /// Nil unless it is a hash in which a field has an expiry.
+  var fields: FieldExpiries?
   /// Of a collection's rows. It is random and never used again, so a collection is deleted with its head.
   var generation = 0
   /// The name in its `Origin`, if it has one.
@@ -41,6 +43,8 @@ package struct Head {
   var value: Bytes = []
   /// Whether the key has a row that has expired.
   private(set) var isExpired = false
+  /// Whether that row is of a hash which has ended with its last field.
+  private(set) var hasLostFields = false
   /// The first version of a key that takes the place of an expired one.
   private(set) var versionAfterExpiry: Int?
   /// Whether this command has created the collection.
@@ -49,6 +53,11 @@ package struct Head {
   private(set) var storedChunks: (generation: Int, length: Int)?
 
   var exists: Bool { kind != .none }
+  /// The last millisecond in which the key exists. A hash ends with its last field.
+  var end: Int? {
+    guard let fields, fields.count == size else { return expiry }
+    return min(fields.latest, expiry ?? .max)
+  }
   var keyOfMembers: Bytes { formerKey ?? key }
   var hasChunks: Bool { kind == .string && size > 0 }
   /// Of a string.
@@ -63,6 +72,10 @@ package struct Head {
     if let end = row.integer(.expiresAt), end < now {
       isExpired = true
       if row.isKey { versionAfterExpiry = Self.version(afterExpired: row) }
+      if stored == .hash {
+        let last = Head(key, at: documentKey, in: table, row: row, now: .min)
+        hasLostFields = last.end != last.expiry
+      }
       return
     }
     (kind, version, expiry) = (stored, row.integer(.version) ?? 0, row.integer(.expiresAt))
@@ -73,6 +86,7 @@ package struct Head {
       generation = origin.generation
       value = Bytes(value.dropFirst(origin.encoded.count))
     }
+    if kind == .hash, position < 0 { unpackFields(now: now) }
     guard hasChunks else { return }
     // SQL can write any size.
     size = min(size, RedisLimits.valueBytesMax)
@@ -85,6 +99,7 @@ package struct Head {
     value = string
     size = 0
     formerKey = nil
+    fields = nil
     self.expiry = expiry
   }
 
@@ -92,18 +107,36 @@ package struct Head {
   mutating func update(_ string: Bytes) { set(string, expiry: exists ? expiry : nil) }
 
   var row: Row {
-    var row = Self.row(of: key, kind: kind, version: version, expiry: expiry)
+    var row = Self.row(of: key, kind: kind, version: version, expiry: end)
+    let value = fields.map(packed) ?? value
     let isWhole = kind == .string && !hasChunks
     if isWhole || kind != .none && !value.isEmpty { row[.value] = .bytes(value) }
     if kind != .none, !isWhole {
       (row[.members], row[.size]) = (.int8(Int64(generation)), .int8(Int64(size)))
-      row[.position] = .int8(Int64(position))
+      row[.position] = .int8(Int64(fields.map { -$0.floor } ?? position))
       if let formerKey {
         row[.members] = .int8(0 &- Int64(generation))
         row[.value] = .bytes(Origin(key: formerKey, generation: generation).encoded + value)
       }
     }
     return row
+  }
+
+  /// The floor is not among them. It takes the place of the position, negated, since the sweeper reads no values.
+  private func packed(_ fields: FieldExpiries) -> Bytes {
+    [position, expiry ?? 0, fields.count, fields.latest, fields.now].reduce(into: []) {
+      $0.append(bigEndian: UInt64(truncatingIfNeeded: $1))
+    }
+  }
+
+  private mutating func unpackFields(now: Int) {
+    let packed = exchange(&value, with: [])
+    // SQL can write any numbers.
+    func number(_ place: Int) -> Int { Int(clamping: packed.bigEndian(at: 8 * place)) }
+    let latest = min(number(3), FieldExpiries.timeMax)
+    fields = FieldExpiries(count: number(2), floor: -max(position, -.max), latest: latest, now: max(now, number(4)))
+    position = number(0)
+    expiry = number(1) == 0 ? nil : number(1)
   }
 
   /// What a transaction writes to lock a key that has no row. It counts as expired.

@@ -34,6 +34,8 @@ final class KeyTable: Sendable {
   let soleTablet: TabletID?
   /// Whether commands may store the forms of cluster version 13.
   let hasVersion13: Bool
+  let hasVersion14: Bool
+  let format: SchemaFormat
   /// Whether keys get chunks and origins. The schema's views have to read them, and a publication's consumers would not.
   let spreadsKeys: Bool
   /// Nil where no keyspace events are published.
@@ -77,8 +79,10 @@ final class KeyTable: Sendable {
     let parts = catalog.map.parts(of: relation.wholeRange)
     soleTablet = parts.count == 1 ? parts[0].tablet : nil
     hasVersion13 = catalog.hasRedisVersion13
+    hasVersion14 = catalog.hasRedisVersion14
+    format = SchemaFormat(of: database, in: catalog)
     spreadsKeys =
-      hasVersion13 && DatabaseDefinition(of: database).isCurrent(in: catalog)
+      hasVersion13 && format >= .spreadKeys
       && !catalog.publications.contains { catalog.published(relation, by: $0) != nil }
     let events = KeyEvents(of: catalog)
     keyEvents = events.isOn && database < RedisLimits.databaseCount ? events : nil
@@ -88,6 +92,16 @@ final class KeyTable: Sendable {
     whole = RelationUse(relation, columns: all, of: relation)
     withoutKey = RelationUse(relation, columns: Array(all.dropFirst(3)), of: relation)
     withoutValue = RelationUse(relation, columns: all.dropLast(), of: relation)
+  }
+
+  func requireExpiringFields() throws {
+    guard hasVersion14 else {
+      throw CommandError("fields that expire need cluster version 14: run apus upgrade finalize")
+    }
+    guard format >= .expiringFields else {
+      throw CommandError(
+        "fields that expire need newer views in \(relation.schema): run CONFIG SET apus-renew-database \(database)")
+    }
   }
 
   /// The row with a NULL for each dropped column.

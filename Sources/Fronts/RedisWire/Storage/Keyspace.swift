@@ -30,6 +30,8 @@ final class Keyspace {
   var events: [KeyEvent] = []
   /// The keys with an expiry that commands have found alive under their locks, by document key.
   private var expiring: [Bytes: (key: Bytes, table: KeyTable, expiry: Int)] = [:]
+  /// The document keys of the hashes in which commands without locks have found a field expired.
+  private var withExpiredFields: Set<Bytes> = []
   private var seed: UInt64
   private var seedOfCommand: UInt64
   /// Where the running command began; nil once some of its changes have left the buffer.
@@ -100,11 +102,12 @@ final class Keyspace {
     let head = Head(key, at: documentKey, in: table, row: row, now: now)
     if head.isExpired, let row, row.isKey { try source.met(expired: row, in: table) }
     tally.count(lookUp: head)
-    if head.exists, let end = head.expiry, source.locks { expiring[documentKey] = (key, table, end) }
+    let firstExpiry = head.fields.map { min($0.floor, head.expiry ?? .max) } ?? head.expiry
+    if head.exists, let firstExpiry, source.locks { expiring[documentKey] = (key, table, firstExpiry) }
     return head
   }
 
-  /// Stamps the heads that commands have found alive and left as they were, where they may expire before the commit.
+  /// Stamps the heads that commands have found alive and left as they were, where they or a field may expire before the commit.
   /// A lock leaves no trace, and a snapshot that shows such a head as expired has to notice that it lacks this commit.
   func stampHeads(expiringBefore time: Int) throws {
     if expiring.isEmpty { return }
@@ -136,6 +139,7 @@ final class Keyspace {
     (head.kind, head.generation, head.expiry, head.isNew) = (kind, random(), nil, true)
     (head.size, head.position, head.value) = (0, 0, [])
     head.formerKey = nil
+    head.fields = nil
     return head
   }
 
@@ -151,6 +155,15 @@ final class Keyspace {
     if head.kind == .stream || head.isNew && (head.kind == .list || head.kind == .sortedSet) {
       readyKeys.append(ReadyKey(database: head.table.database, kind: head.kind, key: head.key))
     }
+  }
+
+  /// Stores a head that exists, and keeps its version. So `WATCH` ignores the change.
+  func stamp(_ head: Head) throws {
+    let key = head.documentKey
+    let old = try buffer.changes[key]?.row ?? source.head(of: head.key, at: key, in: head.table)
+    var row = head.row
+    row[.score] = old?[.score] ?? .null
+    buffer.set(Head.stamped(row, of: head.key), at: key, in: head.table)
   }
 
   /// The members stay until the sweeper finds them.
@@ -173,6 +186,26 @@ final class Keyspace {
     try StoredString.read(heads.map { ($0, 0..<($0.kind == .string ? $0.length : 0)) }, in: self)
   }
 
+  // MARK: Expired fields
+
+  /// False for a field that has expired.
+  func isAlive(_ member: Member, in head: Head) throws -> Bool {
+    guard head.fields?.hasExpired(member) == true else { return true }
+    try metExpiredField(of: head)
+    return false
+  }
+
+  /// As with a key, the expiry of a field is only final under the head's lock.
+  func metExpiredField(of head: Head) throws {
+    guard !source.locks, !withExpiredFields.contains(head.documentKey),
+      var row = try source.head(of: head.key, at: head.documentKey, in: head.table)
+    else { return }
+    // The check then holds for this time only. At a later one, more fields have expired under the same head.
+    row[.expiresAt] = .int8(Int64(now))
+    try source.met(expired: row, in: head.table)
+    withExpiredFields.insert(head.documentKey)
+  }
+
   // MARK: Members
 
   func members(_ ids: [Bytes], of head: Head) throws -> [Member?] {
@@ -192,6 +225,7 @@ final class Keyspace {
   }
 
   func put(_ member: Member, in head: Head) throws {
+    if member.expiry != nil { try head.table.requireExpiringFields() }
     buffer.set(member.row(in: head), at: try documentKey(of: member.id, in: head), in: head.table)
   }
 
@@ -238,6 +272,7 @@ final class Keyspace {
     let start = (skip: skip, members: [Member]())
     let expected = skip + min(limit, head.size + 1)
     return try walk(ids, of: head, isBackward: isBackward, expecting: expected, start) { state, member in
+      guard try isAlive(member, in: head) else { return true }
       guard state.skip == 0 else {
         state.skip -= 1
         return true

@@ -5,13 +5,15 @@ import Values
 ///
 /// Its id is of one of two forms. A *named* one is 0, the name's hash (2 bytes) and the name: the hash gives `HSCAN` a number for
 /// a cursor. An *ordered* one is 1, a number (8 bytes) and a suffix: a list's position, a score with a name, a stream's id,
-/// or the number of a string's chunk. Other ids are of rows that a type keeps beside its members.
+/// a field's expiry with its name, or the number of a string's chunk. Other ids are of rows that a type keeps beside its members.
 struct Member {
   var id: Bytes
   var value: Bytes?
   var score: Double?
   /// Of a list's element; of a hash's field, its place in the order of insertion; of a chunk, its offset.
   var position: Int?
+  /// The last millisecond in which a hash's field exists.
+  var expiry: Int?
 
   static var namedHeaderBytes: Int { 3 }
   static var named: Range<ID> { ID([0])..<ID([1]) }
@@ -53,13 +55,14 @@ struct Member {
     if let value { row[.value] = .bytes(value) }
     if let score { row[.score] = .float8(score) }
     if let position { row[.position] = .int8(Int64(position)) }
+    if let expiry { row[.expiresAt] = .int8(Int64(expiry)) }
     return row
   }
 }
 
 extension Member {
   init(_ row: Row) {
-    self.init(id: row.bytes(.member), position: row.integer(.position))
+    self.init(id: row.bytes(.member), position: row.integer(.position), expiry: row.integer(.expiresAt))
     if case .bytes(let bytes) = row[.value] { value = bytes }
     if case .float8(let number) = row[.score] { score = number }
   }

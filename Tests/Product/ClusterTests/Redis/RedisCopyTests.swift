@@ -65,12 +65,12 @@ extension ClusterTests {
       try redis.sql.execute(
         """
         DROP VIEW kv0.strings; CREATE VIEW kv0.strings AS SELECT key, value, now() AS expires_at FROM kv0.data;
-        GRANT SELECT ON kv0.strings TO PUBLIC
+        GRANT SELECT ON kv0.strings TO PUBLIC; DROP FUNCTION kv0.storage_format
         """)
       let facts = """
         SELECT length(value), (SELECT count(*) FROM kv0.data), has_table_privilege('public', 'kv0.strings', 'SELECT') FROM kv0.strings
         """
-      try client.expect("SETRANGE long 39999 z => 40000")
+      try client.expect("SETRANGE long 39999 z => 40000\nHSETEX h EX 900 FIELDS 1 a 1 => !ERR")
       #expect(try redis.sql.execute(facts).rows == [["40000", "1", "t"]])
       try client.expect("CONFIG SET apus-renew-database 0 => OK\nAPPEND long ! => 40001")
       #expect(try redis.sql.execute(facts).rows == [["40001", "6", "t"]])

@@ -70,8 +70,9 @@ extension ClusterTests {
         try apus.call("GET", "apus:import").text?.contains("offset") == true
       }
       try real.client.expect("LPOP list => 0\nSELECT 1 => OK\nFLUSHDB => OK\nSET other 1 => OK\nSELECT 0 => OK")
-      try real.client.expect("FCALL add 1 count 2 => 2")
+      try real.client.expect("XADD capped MAXLEN ~ 9 LIMIT 5 1-1 limit 7 => 1-1\nFCALL add 1 count 2 => 2")
       try Wait.until("it has followed", seconds: 120) { try apus.call("GET", "count") == "2" }
+      try apus.expect("XRANGE capped - + => [[1-1 [limit 7]]]")
       try apus.expect("LSET list 600 wrong => OK\nPERSIST hash => 1\nSET extra 1 => OK\nXACK stream g 1-1 => 1")
       try apus.expect("XGROUP SETID idle g 0 ENTRIESREAD 0 => OK")
       try run("import", source, "--finish", says: "Apus differs in 5 keys")
@@ -100,7 +101,7 @@ extension ClusterTests {
       #expect(try real.client.pipeline(facts) == expected)
 
       try apus.expect("RESTORE set 0 x => !BUSYKEY\nRESTORE new 0 x => !ERR\nFLUSHALL => OK\nFUNCTION FLUSH => OK")
-      try run("import", file, says: "Compared 9 keys and 1 library: values and expiries are equal.")
+      try run("import", file, says: "Compared 10 keys and 1 library: values and expiries are equal.")
       #expect(try apus.pipeline(Array(facts[1...]))[...] == expected[1...])
     }
   }

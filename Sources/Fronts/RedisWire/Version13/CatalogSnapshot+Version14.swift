@@ -1,0 +1,6 @@
+import Schema
+
+extension CatalogSnapshot {
+  /// Whether all nodes know the rows and commands that came with cluster version 14.
+  var hasRedisVersion14: Bool { clusterVersion >= 14 }
+}
