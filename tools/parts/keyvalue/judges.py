@@ -20,7 +20,8 @@ REDIS_8 = {
         (HGETALL|HKEYS|HVALS|HLEN|EXISTS|PEXPIRETIME) $h
         !(HRANDFIELD $h 100 WITHVALUES|RENAME $h $h|COPY $h $h REPLACE|EXPIREAT $h $at|PERSIST $h|DBSIZE)""",
     "conditions": """
-        SET $s $m [(IFEQ|IFNE) $m|(IFDEQ|IFDNE) $digest] [GET] [EX $sec|KEEPTTL]
+        SET $s $m [(IFEQ|IFNE) $m] [GET] [EX $sec|KEEPTTL]
+        SET $s $m (IFDEQ|IFDNE) $digest [EX $sec|KEEPTTL]
         DELEX $s [(IFEQ|IFNE) $m|(IFDEQ|IFDNE) $digest]
         (DIGEST|GET|PEXPIRETIME) $s
         MSETEX (1 $s $m|2 $s $m $s $v) [NX|XX] [EX $sec|PXAT $msat|KEEPTTL]""",

@@ -20,7 +20,7 @@ enum SchemaFormat: Int, Comparable {
 
   init(of database: Int, in catalog: CatalogSnapshot) {
     let objects = catalog.objects(in: KeyTable.schema(of: database))
-    let isStated = objects.contains { $0.name == Self.name && $0.function?.body == Self.newest.function.body }
+    let isStated = objects.contains { $0.function?.name == Self.name && $0.function?.body == Self.newest.function.body }
     self = isStated ? .newest : Self(ofUnnumbered: objects, DatabaseDefinition(of: database))
   }
 }
