@@ -75,6 +75,10 @@ extension ClusterTests {
     for name in ["reads", "own-reads", "slot", "own-writes", "writes"] {
       try fixture.expectTranscript(name, port: primary.sqlPort + 1)
     }
+    let redis = try RedisConnection(port: primary.redisPort(of: 2))
+    if format == 12 { try redis.require("CONFIG", "SET", "apus-renew-database", "0") }
+    try Wait.until("a field can expire") { try redis.call("HEXPIRE", "hash", "900", "FIELDS", "1", "a").brief == "[1]" }
+    #expect(try PostgresConnection(primary.targets[1]).execute("SELECT count(*) FROM kv0.hashes").rows == [["3"]])
     try awaitStandby(loggedRows: 2)
     for cluster in [standby, primary] { try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster) }
   }

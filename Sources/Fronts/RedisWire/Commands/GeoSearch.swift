@@ -51,6 +51,7 @@ struct GeoSearch {
       case ("fromlonlat", true, 2...) where !given.contains("frommember"): center = try GeoPoint(&args)
       case ("byradius", true, 2...) where !given.contains("bybox"): try readShape(["radius"], &args)
       case ("bybox", true, 3...) where !given.contains("byradius"): try readShape(["width", "height"], &args)
+      case ("bypolygon", true, _): throw CommandError.unsupported("GEOSEARCH with BYPOLYGON")
       default: throw CommandError.syntax
       }
     }

@@ -86,6 +86,7 @@ enum StreamCommands {
     while true {
       if args.take("nomkstream") { creates = false } else if try !trim.read(&args) { break }
     }
+    if args.take("idmp") || args.take("idmpauto") { throw CommandError.unsupported("XADD with IDMP or IDMPAUTO") }
     let wanted = args.isAtEnd ? nil : try WantedID(try args.next())
     try trim.check(isRequired: false)
     guard let wanted, !args.isAtEnd, args.remainingCount % 2 == 0 else { throw CommandError.arity("xadd") }

@@ -19,6 +19,8 @@ struct StreamReadOptions {
         reader = (try args.next(), try args.next())
       } else if hasGroup, args.take("noack") {
         needsAcknowledgement = false
+      } else if hasGroup, args.take("claim") {
+        throw CommandError.unsupported("XREADGROUP with CLAIM")
       } else {
         throw CommandError.syntax
       }

@@ -15,7 +15,30 @@ extension ClusterTests {
       let client = try redis.client(2)
       try client.expect(String(contentsOf: Self.here.appending(path: "Transcripts/\(server).txt"), encoding: .utf8))
       try client.expect("WAITAOF 1 1 0 => [1 1]\nCLIENT SETINFO LIB-NAME swift => OK")
+      for line in [
+        "XADD x IDMP p 1 * f v", "XREADGROUP GROUP g c CLAIM 1 STREAMS x >", "GEOSEARCH z BYPOLYGON 3 0 0 0 1 1 1",
+        "INCREX n BYFLOAT 1",
+      ] {
+        #expect("\(try client.pipeline([line.components(separatedBy: " ")]))".contains("is not supported"), "\(line)")
+      }
       #expect(try client.call("CLIENT", "INFO").text?.contains(" lib-name=swift ") == true)
+    }
+  }
+
+  @Test("A script's clock stands still, but a field that has expired before the script locks its hash stays expired")
+  func redisFieldInSlowScript() throws {
+    try RedisCluster.with { redis in
+      let client = try redis.client()
+      // `SELECT` makes it a transaction, which locks the hash only when the script uses it.
+      let script = """
+        redis.call('SELECT', 0)
+        local function now() local time = redis.call('TIME') return time[1] * 1000 + time[2] / 1000 end
+        while now() <= ARGV[1] + 2 do end
+        return redis.call('HPERSIST', 'h', 'FIELDS', 1, 'f')
+        """
+      try client.expect("HSET h a 1 => 1\nHSETEX h PX 300 FIELDS 1 f 1 => 1")
+      let expiry = try #require(try client.call("HPEXPIRETIME", "h", "FIELDS", "1", "f").items?.first).brief
+      #expect(try client.call("EVAL", script, "0", expiry).brief == "[-2]")
     }
   }
 
