@@ -145,13 +145,17 @@ struct RedisWaitTests {
 
   @Test(
     "A client that caches a key hears of its change, and of no other",
-    arguments: ["SET key new", "DEL key", "SELECT kv0.set('key', 'new')", "TRUNCATE kv0.data", "expiry", "partition"])
+    arguments: [
+      "SET key new", "DEL key", "SELECT kv0.set('key', 'new')", "TRUNCATE kv0.data", "expiry", "expiry of a field",
+      "partition",
+    ])
   func invalidation(change: String) throws {
-    try execute("SET key old EX \(change == "expiry" ? 4 : 1_000)")
+    try execute("HSET key a 1 b 2", "EXPIRE key \(change == "expiry" ? 4 : 1_000)")
+    if change == "expiry of a field" { try execute("HEXPIRE key 4 FIELDS 1 a") }
     let log = Log<[String]?>()
     let front = try front(2)
-    try cluster.run(on: 2) { _ in try await front.track(["GET", "key"], cache: { _ in }, invalidate: log.add) }
-    try execute("SET other 1", "GET key")
+    try cluster.run(on: 2) { _ in try await front.track(["HGETALL", "key"], cache: { _ in }, invalidate: log.add) }
+    try execute("SET other 1", "HLEN key")
     cluster.advance(seconds: 2)
     #expect(log.all.isEmpty)
     switch change.prefix(3) {

@@ -25,6 +25,12 @@ struct NewestHeads {
   /// Without its value.
   subscript(key: Bytes) -> Head { Head(key, at: [], in: table, row: rows[key], now: now) }
 
+  /// The last millisecond before the key, or one of its fields, may expire.
+  func firstExpiry(of key: Bytes) -> Int? {
+    let head = self[key]
+    return head.exists ? [rows[key]?.integer(.expiresAt), head.fields?.floor].compactMap { $0 }.min() : nil
+  }
+
   /// It differs after each write of the key, and after each change of its consumer groups.
   func state(of key: Bytes) -> Int { self[key].exists ? rows[key].map(Head.state) ?? 0 : 0 }
 }

@@ -10,8 +10,6 @@ final class FunctionPlacement: Sendable {
   /// On the monotonic clock; `.max` while the table is being moved.
   private let nextCheck = Mutex<UInt64>(0)
 
-  /// Until an upgrade is finalized, the tables stay where the earlier release has put them.
-  private static var clusterVersion: UInt32 { 14 }
   /// `pg_reference` keeps the number of voters that it is created with, and fewer nodes would give it only one.
   private static var nodeCountMin: Int { 3 }
   private static var retryNanoseconds: UInt64 { 10_000_000_000 }
@@ -33,9 +31,10 @@ final class FunctionPlacement: Sendable {
     }
   }
 
+  /// Until an upgrade is finalized, the tables stay where the earlier release has put them.
   private static func shouldBeGlobal(_ table: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
     guard table.tablespace == TablespaceDescriptor.clusterID, table.keyLayout.distributionColumn == nil,
-      catalog.clusterVersion >= clusterVersion, !catalog.isStandby
+      catalog.hasRedisVersion14, !catalog.isStandby
     else { return false }
     let nodes = catalog.nodes.values.lazy.filter { !$0.isLeaving }
     guard let first = nodes.first, nodes.contains(where: { $0.region != first.region || $0.cloud != first.cloud })

@@ -8,7 +8,7 @@ final class ClientCache: @unchecked Sendable {
   /// What a `KeyFollower` has found.
   enum News: Sendable {
     /// Entries up to a serial number that have another version are outdated. Later ones may be newer than these.
-    case versions([(key: TrackedKey, version: Int)], serial: Int)
+    case versions([(key: TrackedKey, version: Int?)], serial: Int)
     /// For a broadcast.
     case changed([Bytes], database: Int)
     /// Any key may have changed.

@@ -166,21 +166,24 @@ final class KeyFollower: Sendable {
     }
     if due.isEmpty { return }
     let heads = try await NewestHeads(of: due, in: table, gateway, now: circumstances.milliseconds)
-    tell(due.sorted(by: KeyRange.isLess).map { heads[$0] }, serial: serial)
+    tell(of: due.sorted(by: KeyRange.isLess), heads, serial: serial)
   }
 
-  private func tell(_ heads: [Head], serial: Int) {
-    var news: [Int: (cache: ClientCache, versions: [(key: TrackedKey, version: Int)])] = [:]
+  private func tell(of keys: [Bytes], _ heads: NewestHeads, serial: Int) {
+    var news: [Int: (cache: ClientCache, versions: [(key: TrackedKey, version: Int?)])] = [:]
     state.withLock { state in
-      for head in heads {
-        guard let holders = state.holders[head.key] else { continue }
+      for key in keys {
+        guard let holders = state.holders[key] else { continue }
+        let head = heads[key]
+        // Until the expired fields of a hash are deleted, its version does not tell which of them a client has seen.
+        let version = head.fields?.mayHaveExpired == true ? nil : head.trackedVersion
         for (id, cache) in holders.caches {
-          news[id, default: (cache, [])].versions.append(
-            (TrackedKey(database: database, name: head.key), head.trackedVersion))
+          news[id, default: (cache, [])].versions.append((TrackedKey(database: database, name: key), version))
         }
-        state.holders[head.key]?.deadline = head.expiry
-        if let expiry = head.expiry, expiry != holders.deadline {
-          state.deadlines.insert(Deadline(milliseconds: expiry, key: head.key))
+        let deadline = heads.firstExpiry(of: key)
+        state.holders[key]?.deadline = deadline
+        if let deadline, deadline != holders.deadline {
+          state.deadlines.insert(Deadline(milliseconds: deadline, key: key))
         }
       }
       guard state.deadlines.count > 1_000 + 2 * state.holders.count else { return }
