@@ -88,6 +88,14 @@ struct FunctionStore {
   }
 
   func current() async throws -> Contents {
+    for _ in 0..<3 {
+      // A read fails if the table is moved at that moment.
+      do { return try await readContents() } catch let error as SQLError where error.isTransient {}
+    }
+    return try await readContents()
+  }
+
+  private func readContents() async throws -> Contents {
     try await services.plane.requireCurrentCatalog(deadline: nil)
     guard let table = try table() else { return Contents() }
     services.functionPlacement.check(table, services, on: loop)
