@@ -84,6 +84,16 @@ extension SourceSettings {
       if wanted != own.tablespaces[id], obstacle != nil, let fallback = self.options(of: Self.anyTablespace) {
         wanted = try TablespaceDescriptor(id: id, name: name, options: fallback)
       }
+      // The source may have made this one by itself, for Redis's functions, and that must not stop its standby.
+      if wanted != own.tablespaces[id], obstacle != nil, name == TablespaceDescriptor.referenceName,
+        self.options(of: name) == nil, !wanted.rule.confines
+      {
+        let cluster =
+          changed.first { $0.id == TablespaceDescriptor.clusterID } ?? own.tablespaces[TablespaceDescriptor.clusterID]
+        let fitting = TablespaceDescriptor.referenceOptions(
+          votersLike: cluster?.options ?? [], nodeCount: own.nodes.values.count { !$0.isLeaving })
+        wanted = try TablespaceDescriptor(id: id, name: name, options: fitting)
+      }
       if wanted == own.tablespaces[id] { continue }
       if let obstacle {
         throw .refusal(

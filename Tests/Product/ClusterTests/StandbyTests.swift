@@ -7,15 +7,14 @@ import Testing
 extension ClusterTests {
   @Suite("A standby cluster")
   struct StandbyTests {
-    /// A cluster of one node.
     private struct Side {
       let cluster: LocalCluster
       let sql: PostgresConnection
       let redis: RedisConnection
 
-      init(_ name: String) throws {
+      init(_ name: String, nodes: Int = 1) throws {
         var cluster = try SharedCluster.scratch(name)
-        cluster.nodes = 1
+        cluster.nodes = nodes
         try cluster.start()
         self.cluster = cluster
         (sql, redis) = (try PostgresConnection(cluster.targets[0]), try RedisConnection(port: cluster.redisPort(of: 1)))
@@ -40,6 +39,29 @@ extension ClusterTests {
           "SELECT (SELECT array_agg(o ORDER BY id) FROM orders o), (SELECT array_agg(e ORDER BY e) FROM events e)"
         let expected = try other.sql.execute(query).rows
         try Wait.until("the same rows", seconds: 60) { (try? sql.execute(query).rows) == expected }
+      }
+    }
+
+    @Test("goes on when a larger primary makes its functions a global table, and calls the newest ones")
+    func globalFunctions() throws {
+      let a = try Side("large-primary", nodes: 3)
+      defer { _ = try? a.cluster.destroy() }
+      let b = try Side("small-standby")
+      defer { _ = try? b.cluster.destroy() }
+      func load(edition: Int) throws {
+        let function = "{function_name = 'edition', flags = {'no-writes'}, callback = function() return \(edition) end}"
+        try a.redis.require("FUNCTION", "LOAD", "REPLACE", "#!lua name=shop\nredis.register_function" + function)
+      }
+      try a.redis.expect("EXISTS key => 0")
+      try load(edition: 1)
+      try #require(try b.follow(a).status == 0)
+      try b.redis.expect("FCALL_RO edition 0 => 1")
+      try a.sql.execute("SELECT create_reference_table('kv_functions.data')")
+      for edition in 2...3 {
+        try load(edition: edition)
+        try Wait.until("the new edition", seconds: 60) {
+          try b.redis.call("FCALL_RO", "edition", "0") == .integer(edition)
+        }
       }
     }
 
