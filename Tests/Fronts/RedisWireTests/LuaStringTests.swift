@@ -29,22 +29,26 @@ final class LuaStringTests {
     #expect(skipped.count == 0)
   }
 
-  @Test("Equal strings are one value, also while the collector frees others")
+  @Test("A string that is made again stays one value, whichever step the collector has reached")
   func keepsEachStringOnce() {
     let script = """
-      local function record(n) return string.rep('-', 300) .. n .. string.rep('-', n % 300) end
-      local kept, found = {}, 0
-      for round = 1, 3 do
-        for n = 1, 5000 do
-          local text = record(n)
-          if kept[text] == n then found = found + 1 end
-          if n % 3 + 1 == round then kept[record(n)] = n end
-        end
+      local function record(n) return string.rep('-', 300) .. n end
+      local found = 0
+      for steps = 1, 40 do
+        collectgarbage()
+        collectgarbage('stop')
+        for n = 1, 500 do record(n) end
+        for _ = 1, steps do collectgarbage('step', 0) end
+        collectgarbage('stop')
+        local kept = {}
+        for n = 1, 500 do kept[n] = record(n) end
+        collectgarbage()
+        for n = 1, 500 do if kept[n] == record(n) then found = found + 1 end end
       end
       return found
       """
     #expect(luaL_loadstring(state, script) == 0)
     #expect(lua_pcall(state, 0, 1, 0) == 0)
-    #expect(lua_tointeger(state, -1) == 2 * 1_666 + 1_667)
+    #expect(lua_tointeger(state, -1) == 40 * 500)
   }
 }
