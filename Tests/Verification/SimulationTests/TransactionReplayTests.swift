@@ -81,7 +81,8 @@ struct TransactionReplayTests {
     arguments: [
       "SELECT eggs FROM nests WHERE id = 1 FOR UPDATE", "UPDATE nests SET eggs = 5 WHERE id = 1 AND eggs = 0",
       "DO $$ BEGIN RAISE NOTICE '%', lay(1); END $$", "SELECT lay(2); COPY nests TO STDOUT",
-      "DO $$ BEGIN PERFORM pg_advisory_xact_lock(lay(1)); END $$",
+      "DO $$ BEGIN PERFORM pg_advisory_xact_lock(lay(1)); END $$", "SELECT repeat('x', 1000) || lay(1)",
+      "SELECT lay(1)::text, repeat('x', 1000)", "SELECT lay(1)::numeric",
     ])
   func changedAnswer(sql: String) throws {
     try client.run("BEGIN; SAVEPOINT s; \(sql)")

@@ -25,22 +25,17 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
 
   var client: (any ResultSink)?
   private var shown = ShownResult()
-  private var scratch = ByteWriter(clusterVersion: ClusterVersion.known.upperBound)
-
-  private static let scratchBytesMax = 64 << 10
+  private var digest = ResultDigest()
 
   /// What has been sent since the last call.
-  func take() -> ShownResult { exchange(&shown, with: ShownResult()) }
+  func take() -> ShownResult {
+    shown.digest = digest.take()
+    return exchange(&shown, with: ShownResult())
+  }
 
   /// Other sessions see an advisory lock, so a replay has to take the same ones at the same places.
   func note(lock keys: [Datum], result: Datum) {
-    for value in keys + [result] { scratch.write(value) }
-    digestScratch()
-  }
-
-  private func digestScratch() {
-    shown.digest.add(scratch.bytes)
-    scratch.bytes.removeAll(keepingCapacity: scratch.count <= Self.scratchBytesMax)
+    digest.addEncoded { for value in keys + [result] { $0.write(value) } }
   }
 
   func columns(_ columns: [ResultColumn]) {
@@ -49,14 +44,10 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
     client?.columns(columns)
   }
 
-  /// Row by row, since a second run may have other batches.
   func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) throws(SQLError) -> Int {
     shown.hasBegun = true
     let count = try client?.rows(rows, columns: columns, settings: settings) ?? rows.count
-    for place in rows.startIndex..<rows.startIndex + count {
-      for value in rows[place] { scratch.write(value) }
-      digestScratch()
-    }
+    for place in rows.startIndex..<rows.startIndex + count { digest.add(rows[place]) }
     return count
   }
 
@@ -67,8 +58,7 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
 
   func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError) {
     shown.hasBegun = true
-    scratch.write(notice)
-    digestScratch()
+    digest.addEncoded { $0.write(notice) }
     try await client?.notice(notice, severity: severity)
   }
 
@@ -88,11 +78,11 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
     try await client?.copyOutBegin(format: format, columnCount: columnCount)
   }
 
+  /// Row by row, since a second run may have other batches.
   func copyOut(_ bytes: [UInt8], rowEnds: [Int]) async throws(SQLError) {
     var start = 0
     for end in rowEnds {
-      scratch.bytes += bytes[start..<end]
-      digestScratch()
+      digest.addEncoded { $0.bytes += bytes[start..<end] }
       start = end
     }
     try await client?.copyOut(bytes, rowEnds: rowEnds)
