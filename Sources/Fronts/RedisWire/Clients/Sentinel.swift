@@ -11,8 +11,6 @@ final class Sentinel: Sendable {
   private let names: [String]
   private let watch = Mutex<Task<Void, Never>?>(nil)
 
-  /// From here on nodes answer the question for their sentinel port.
-  private static var portsVersion: UInt32 { 14 }
   private static let switchChannel = Bytes(text: "+switch-master")
 
   init(_ services: RedisServices, _ settings: RedisServer.Settings) {
@@ -87,7 +85,7 @@ final class Sentinel: Sendable {
   /// The ports of the other nodes that answer, and have such a port.
   private func others(_ port: PortMode) async -> [Address] {
     let catalog = services.plane.catalog
-    guard port == .sentinel ? catalog.clusterVersion >= Self.portsVersion : catalog.hasRedisVersion13 else { return [] }
+    guard port == .sentinel ? catalog.hasRedisVersion14 : catalog.hasRedisVersion13 else { return [] }
     let answers = try? await services.peers.ask(port == .sentinel ? .sentinelAddress : .address)
     return (answers ?? []).map(\.text).sorted().compactMap { Address($0) }
   }
