@@ -130,6 +130,9 @@ package final class RedisFront: Sendable {
     services.channels.set(client, on: .channel(Bytes(text: channel)), isSubscribed: true)
   }
 
+  /// Returns when the nodes that publish know of this node's subscriptions.
+  package func confirmSubscriptions() async { await services.channels.ownInterests.announce([]) }
+
   /// One pass of the sweeper, on the node's first loop.
   /// - Returns: how many rows it has deleted.
   package func sweep(database: Int = 0) async throws -> Int { try await sweeper.sweep(database) }

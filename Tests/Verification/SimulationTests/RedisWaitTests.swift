@@ -104,10 +104,53 @@ struct RedisWaitTests {
     cluster.advance(seconds: 2)
     let session = try OpenSession(on: 2, of: cluster)
     try session.run("BEGIN; SELECT kv0.set('held', 'x')")
-    for _ in 0..<2 { #expect(try milliseconds { try execute("RPUSH list job") } < 2_000) }
+    for _ in 0..<2 { #expect(try milliseconds { try execute("RPUSH list job") } < 6_000) }
     try session.run("ROLLBACK")
     cluster.advance(seconds: 2)
     #expect(log.all.count == 2)
+  }
+
+  @Test("A client that waits to move an element into a list does not stand before those who wait for that list")
+  func chainOfLists() throws {
+    try begin("BLMOVE todo done LEFT LEFT 0", on: 1)
+    let log = try begin("BLPOP done 0", on: 1)
+    cluster.advance(seconds: 1)
+    try execute("RPUSH done job")
+    #expect(log.all.count == 1)
+  }
+
+  @Test("A pop gets its turn among transactions that keep its list locked", arguments: ["list", "list other"])
+  func contendedList(keys: String) throws {
+    try execute("RPUSH list job")
+    let lock = "SELECT FROM kv0.data WHERE key = 'list' AND generation = 0 FOR UPDATE; SELECT pg_sleep(0.6)"
+    try cluster.run(on: 2) { core in
+      for _ in 0..<3 {
+        core.runtime.loops[0].spawn { for _ in 0..<20 { _ = try? await core.run(lock, timeout: "60s") } }
+      }
+    }
+    cluster.advance(seconds: 1)
+    let log = try begin("BLPOP \(keys) 0", on: 1)
+    cluster.advance(seconds: 8)
+    #expect(log.all == [.aggregate(.array, [.bulk(Array("list".utf8)), .bulk(Array("job".utf8))])])
+  }
+
+  @Test("A subscription is confirmed only when a slow publisher knows of it")
+  func slowPublisher() throws {
+    let publish = "EVAL return(redis.call('publish',ARGV[1],1)) 1 a"
+    let publisher = try nodes(storingKeys: false)[0]
+    let ear = try nodes(storingKeys: false)[1]
+    let front = try front(ear)
+    front.subscribe(to: "first") { _ in }
+    try execute(publish + " first", on: publisher)
+    cluster.advance(seconds: 1)
+    cluster.world.network.stall(from: ear, to: publisher, nanoseconds: 1_300_000_000)
+    let heard = Log<String>()
+    for channel in ["second", "third"] {
+      front.subscribe(to: channel, heard.add)
+      try cluster.run(on: ear) { _ in await front.confirmSubscriptions() }
+    }
+    try execute(publish + " third", on: publisher)
+    #expect(heard.all == ["1"])
   }
 
   @Test("A publisher waits only for the nodes that have a subscriber, or that store its keys")

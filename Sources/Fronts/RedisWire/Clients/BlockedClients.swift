@@ -32,8 +32,11 @@ final class BlockedClients: Sendable {
 
   private static var checkNanoseconds: UInt64 { 1_000_000_000 }
   private static var sleepNanosecondsMax: UInt64 { 3_600_000_000_000 }
-  /// A pop waits for a lock in slices. Between them it lets go of its other keys, and of the client that has filled one.
-  private static var sliceMilliseconds: UInt64 { 250 }
+  /// So long a client that has filled a key waits for another one's attempt.
+  private static var turnNanoseconds: UInt64 { 1_000_000_000 }
+  /// A pop of several keys waits for a lock in slices, between which it lets go of its other keys. That also costs it its place
+  /// in the lock's queue, so the slices grow.
+  private static var sliceMilliseconds: ClosedRange<UInt64> { 1_000...4_000 }
   /// A pop has so long to get its locks, however short its timeout is.
   private static var attemptNanosecondsMin: UInt64 { 1_000_000_000 }
 
@@ -50,7 +53,8 @@ final class BlockedClients: Sendable {
     let group = call.command.awaited == .stream ? StreamReadOptions(of: call.arguments)?.reader?.group : nil
     let waiter = Waiter(group: group)
     let clock = services.runtime.clock
-    let keys = Set(call.keys.map { ReadyKey(database: call.database, kind: call.command.awaited ?? .none, key: $0) })
+    let keys = Set(
+      call.awaitedKeys.map { ReadyKey(database: call.database, kind: call.command.awaited ?? .none, key: $0) })
     // It is in the queues before its first attempt, so no change can fall between the two.
     queues.withLock { for key in keys { $0[key, default: []].append(waiter) } }
     let began = clock.monotonicNanoseconds()
@@ -61,15 +65,18 @@ final class BlockedClients: Sendable {
     func attempt(_ request: Request) async -> Outcome {
       guard request.isPop else { return await dispatcher.run([request], as: caller) }
       let giveUp = max(end(after: Blocking(ofPop: call)?.timeoutMilliseconds ?? 0), began + Self.attemptNanosecondsMin)
+      let timer = socket.loop.schedule(after: Self.turnNanoseconds) { waiter.answerOffers(.isHeldUp) }
+      defer { timer.cancel() }
       var sliced = caller
+      var slice = call.keys.count > 1 ? Self.sliceMilliseconds.lowerBound : .max
       var patience = caller.requestTimeout == 0 ? caller.lockTimeout : min(caller.lockTimeout, caller.requestTimeout)
       while true {
-        sliced.lockTimeout = min(patience, Self.sliceMilliseconds)
+        sliced.lockTimeout = min(patience, slice)
         patience -= sliced.lockTimeout
         let left = giveUp == .max ? nil : giveUp - min(giveUp, clock.monotonicNanoseconds())
         let outcome = await Self.pop(request, as: sliced, for: socket, within: left, dispatcher)
         guard outcome.hasLockTimedOut, patience > 0 else { return outcome }
-        waiter.answerOffers(.isHeldUp)
+        slice = min(2 * slice, Self.sliceMilliseconds.upperBound)
       }
     }
     var outcome = await attempt(Request([call], scope: scope))
@@ -159,14 +166,16 @@ final class BlockedClients: Sendable {
           return Array(queues.keys)
         }.sorted()
         if keys.isEmpty { return }
-        if check.catalogHasChanged(to: services.plane.catalog) {
-          for key in keys { for waiter in queues.withLock({ $0[key] ?? [] }) { waiter.wake() } }
+        if check.catalogHasChanged(to: services.plane.catalog) { keys.forEach(wakeAll) }
+        for key in await check.ready(among: keys, services) {
+          // Neither the first reader of a group nor a slow client of another key may delay the others.
+          if key.kind == .stream { wakeAll(of: key) } else { peers.loop.spawn { await self.serve([key]) } }
         }
-        // A key whose client is slow must not delay the others.
-        for key in await check.ready(among: keys, services) { peers.loop.spawn { await self.serve([key]) } }
       }
     }
   }
+
+  private func wakeAll(of key: ReadyKey) { for waiter in queues.withLock({ $0[key] ?? [] }) { waiter.wake() } }
 
   /// Gives each key's clients their turn, until one finds nothing. All readers of a stream find the same.
   /// Of a consumer group only the first one wakes, and it wakes the next one when it leaves.

@@ -112,6 +112,7 @@ final class ClientSession: @unchecked Sendable {
       }
     } catch {
       multi.noteFailure()
+      if !multi.isOpen { tracking.endException() }
       return send(services.reply(for: error))
     }
     do { try await run(call) } catch { send(services.reply(for: error)) }

@@ -45,6 +45,10 @@ struct Multi {
     if case .session(let own) = call.command.action, !own.mayBeQueued {
       throw CommandError.unsupported("\(own.rawValue.uppercased()) inside a transaction")
     }
+    // It would take effect after the commit, too late for the transaction's reads.
+    if call.command.name == "client", ["tracking", "caching"].contains(call.arguments[1].keyword) {
+      throw CommandError.unsupported("CLIENT \(call.arguments[1].keyword.uppercased()) inside a transaction")
+    }
     queuedBytes += call.byteCount
     guard queuedBytes <= RedisLimits.requestBytesMax else {
       throw CommandError("the commands of a MULTI may have \(RedisLimits.requestBytesMax) bytes")

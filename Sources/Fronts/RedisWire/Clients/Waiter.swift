@@ -6,7 +6,7 @@ final class Waiter: Sendable {
   /// What has come of a client's turn.
   enum Answer {
     case hasLeft, foundNothing
-    /// A transaction holds one of its keys.
+    /// It waits for a lock or a leader.
     case isHeldUp
   }
 

@@ -42,6 +42,9 @@ struct Blocking {
 }
 
 extension Call {
+  /// A move does not wait for its destination.
+  var awaitedKeys: ArraySlice<Bytes> { ["blmove", "brpoplpush"].contains(command.name) ? keys.prefix(1) : keys }
+
   /// A read of streams blocks only with its option `BLOCK`.
   var mayBlock: Bool {
     command.awaited == .stream ? StreamReadOptions(of: arguments)?.blocking != nil : command.awaited != nil

@@ -75,12 +75,10 @@ final class Dispatcher: Sendable {
     let timer =
       caller.requestTimeout == 0
       ? nil : loop.schedule(after: caller.requestTimeout * 1_000_000) { running?.cancel(.timeout, number: number) }
-    var sightings: [Sighting] = []
-    caller.cache?.requestBegan()
+    caller.cache?.willRun(requests)
     defer {
       timer?.cancel()
       _ = running?.end(number)
-      caller.cache?.requestEnded(with: sightings)
     }
     while true {
       var count = 1
@@ -102,8 +100,8 @@ final class Dispatcher: Sendable {
         let outcome = try await run(
           requests.prefix(count), round, as: caller, number: number, waits: stop == .busy, rank: rank)
         services.counters.add(outcome.tally)
-        sightings = outcome.sightings
-        for write in sightings where write.replaced != nil {
+        caller.cache?.note(outcome.sightings)
+        for write in outcome.sightings where write.replaced != nil {
           services.followers[write.key.database].tell(of: write, by: caller.cache)
         }
         if !outcome.replies.isEmpty { return outcome }

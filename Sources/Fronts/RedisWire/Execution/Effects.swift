@@ -28,7 +28,7 @@ struct Effects {
     space.events = []
     let reply = try space.reply(to: call)
     tally.add(space.tally, of: call)
-    if let sighted, !reply.isBlocked { sightings += try Sighting.all(of: call, from: sighted, in: space) }
+    if let sighted { sightings += try Sighting.all(of: call, from: sighted, in: space) }
     guard let wanted, let before else { return reply }
     var events: [KeyEvent] = []
     var seen: Set<Bytes> = []

@@ -11,8 +11,6 @@ final class OwnInterests: Sendable {
     var previous: UInt64 = 0
     var changed: Set<Interest> = []
     var isTelling = false
-    /// Whether it has just missed an update. No subscriber waits for it until the next attempt.
-    var isBehind = false
     /// They wait for the next update.
     var waiting: [CheckedContinuation<Void, Never>] = []
   }
@@ -27,7 +25,7 @@ final class OwnInterests: Sendable {
   private let clock: HybridClock
   private let state = Mutex(State())
 
-  private static var retryNanoseconds: UInt64 { 500_000_000 }
+  private static var retryNanoseconds: UInt64 { 200_000_000 }
 
   init(_ peers: Peers, _ plane: any DataPlane, _ clock: HybridClock) {
     self.peers = peers
@@ -40,13 +38,14 @@ final class OwnInterests: Sendable {
 
   func remove(_ interests: [Interest]) { count(interests, by: -1) }
 
-  /// As `add`, and returns when all followers that can be reached know of them.
+  /// As `add`, and returns when each follower knows of them, or has lost its connection.
   func announce(_ interests: [Interest]) async {
     add(interests)
-    for node in state.withLock({ $0.followers.filter(\.value.isTelling).keys.sorted() }) {
+    for node in state.withLock({ $0.followers.filter(\.value.isTelling).keys.sorted() })
+    where peers.connections[node] != nil {
       await withCheckedContinuation { told in
         let waits = state.withLock { state in
-          guard let follower = state.followers[node], follower.isTelling, !follower.isBehind else { return false }
+          guard state.followers[node]?.isTelling == true else { return false }
           state.followers[node]?.waiting.append(told)
           return true
         }
@@ -82,24 +81,25 @@ final class OwnInterests: Sendable {
     peers.loop.spawn { await self.tell(node) }
   }
 
-  /// One update at a time, until the follower knows all.
+  /// One update at a time, until the follower knows all or has left the cluster.
   private func tell(_ node: NodeID) async {
+    var waiting: [CheckedContinuation<Void, Never>] = []
+    func release() { for told in exchange(&waiting, with: []) { told.resume() } }
+    defer { release() }
     while true {
-      let (update, waiting) = state.withLock { takeUpdate(for: node, &$0) }
-      defer { for told in waiting { told.resume() } }
+      let (update, more) = state.withLock { takeUpdate(for: node, &$0) }
+      waiting += more
       guard let update else { return }
-      if await peers.ask(.interests(update), of: [node])[node] == [1] { continue }
-      let missed = state.withLock { $0.followers.updateValue(Follower(isTelling: true, isBehind: true), forKey: node) }
-      for told in missed?.waiting ?? [] { told.resume() }
-      _ = peers.loop.schedule(after: Self.retryNanoseconds) { [weak self] in self?.retry(node) }
-      return
-    }
-  }
-
-  private func retry(_ node: NodeID) {
-    state.withLock { state in
-      state.followers[node] = plane.catalog.nodes[node] == nil ? nil : Follower()
-      startTelling(node, &state)
+      if await peers.ask(.interests(update), of: [node])[node] == [1] {
+        release()
+        continue
+      }
+      state.withLock { $0.followers[node]?.previous = 0 }
+      // A follower trusts what it knows for as long as the connection lasts.
+      if peers.connections[node] == nil { release() }
+      guard await peers.loop.sleep(nanoseconds: Self.retryNanoseconds), plane.catalog.nodes[node] != nil else {
+        return waiting += state.withLock { $0.followers.removeValue(forKey: node)?.waiting ?? [] }
+      }
     }
   }
 

@@ -26,7 +26,8 @@ final class ClientCache: @unchecked Sendable {
   private let mayRead: (Int) -> Bool
   private var entries: [TrackedKey: (version: Int, serial: Int)] = [:]
   private var isOpen = true
-  private var runningCount = 0
+  /// With `NOLOOP`: the keys that the running requests may write, and the unsettled ones.
+  private var written: Set<TrackedKey> = []
   /// Of requests whose replies the client does not have yet. An invalidation has to come behind the reply that it is about.
   private var unsettled: [Sighting] = []
   private var held: [News] = []
@@ -54,16 +55,18 @@ final class ClientCache: @unchecked Sendable {
 
   // MARK: The client's requests
 
-  func requestBegan() { runningCount += 1 }
-
-  func requestEnded(with sightings: [Sighting]) {
-    runningCount -= 1
-    unsettled += sightings
-    if unsettled.isEmpty { settle() }
+  func willRun(_ requests: ArraySlice<Request>) {
+    guard options.skipsOwnWrites else { return }
+    for call in requests.lazy.flatMap(\.calls) where call.command.access == .writes && !call.mayBlock {
+      written.formUnion(call.keys.map { TrackedKey(database: call.database, name: $0) })
+    }
   }
 
-  /// The client has the replies of all requests that have ended.
+  func note(_ sightings: [Sighting]) { unsettled += sightings }
+
+  /// The client has the replies of all requests that have run.
   func settle() {
+    if !written.isEmpty { written = [] }
     guard isOpen, !unsettled.isEmpty || !held.isEmpty else { return }
     tell(exchange(&unsettled, with: []).compactMap(outdatedKey))
     var evicted: [Bytes] = []
@@ -100,9 +103,11 @@ final class ClientCache: @unchecked Sendable {
     switch news {
     case .versions(let versions, let serial):
       // The new version may be that of the client's own write, which only its outcome can tell.
-      if options.skipsOwnWrites, runningCount > 0 || !unsettled.isEmpty { return held.append(news) }
+      let own = versions.filter { written.contains($0.key) }
+      if !own.isEmpty { held.append(.versions(own, serial: serial)) }
       let outdated = versions.filter { key, version in
-        entries[key].map { $0.serial <= serial && $0.version != version } ?? false
+        guard let entry = entries[key], !written.contains(key) else { return false }
+        return entry.serial <= serial && entry.version != version
       }
       for (key, _) in outdated { forget(key) }
       tell(outdated.map(\.key.name))

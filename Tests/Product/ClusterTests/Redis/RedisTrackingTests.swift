@@ -25,6 +25,9 @@ extension ClusterTests {
         CLIENT TRACKING ON REDIRECT \(id) OPTIN => OK
         CLIENT TRACKING ON REDIRECT \(id) BCAST => !ERR
         CLIENT TRACKINGINFO => [flags [on optin] redirect \(id) prefixes []]
+        MULTI => OK
+        CLIENT CACHING YES => !ERR
+        DISCARD => OK
         GET a => 1
         CLIENT CACHING YES => OK
         MULTI => OK
