@@ -26,6 +26,7 @@ final class ClientIdentity {
       if newValue !== caller.cache { caller.cache?.close() }
       caller.cache = newValue
       newValue?.use(database: database)
+      publish()
     }
   }
   private var library = (name: "", version: "") { didSet { publish() } }
@@ -66,8 +67,7 @@ final class ClientIdentity {
     monitor?.name = name.text
     let card = ClientList.Card(
       user: user, role: role, name: name.text, library: library, database: database, subscriptions: subscriptions,
-      activity: monitor?.activity,
-      running: caller.running)
+      tracking: cache?.options, activity: monitor?.activity, running: caller.running)
     server.clients.update(id, to: card)
   }
 
@@ -176,7 +176,9 @@ final class ClientIdentity {
     (name, socket.isRESP3) = (newName ?? name, version == 3)
     publish()
     let items: [(String, Reply)] = [
-      ("server", .text("redis")), ("version", .text(ServerCommands.redisVersion)), ("proto", .integer(version)),
+      ("server", .text("redis")),
+      ("version", .text(ServerCommands.announcedVersion(in: server.services.plane.catalog))),
+      ("proto", .integer(version)),
       ("id", .integer(id)), ("mode", .text(server.mode.rawValue)),
       ("role", .text(server.services.plane.catalog.isStandby ? "replica" : "master")), ("modules", .array([])),
     ]

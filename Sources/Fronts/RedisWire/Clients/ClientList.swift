@@ -15,10 +15,17 @@ final class ClientList: Sendable {
     var database = 0
     /// How many channels, patterns and shard channels.
     var subscriptions = [0, 0, 0]
+    var tracking: TrackingOptions?
     var activity: SessionActivity?
     var running: RunningStatement?
 
     var isSubscribed: Bool { subscriptions != [0, 0, 0] }
+
+    /// As Redis has them.
+    var flags: String {
+      let all = (isSubscribed ? "P" : "") + (tracking.map { $0.isBroadcast ? "tB" : "t" } ?? "")
+      return all.isEmpty ? "N" : all
+    }
   }
 
   struct Client {
@@ -42,7 +49,7 @@ final class ClientList: Sendable {
       let command = status?.query.dropFirst(CommandMeter.prefix.count).lowercased() ?? ""
       return """
         id=\(id) addr=\(socket.address) laddr=\(socket.ownAddress) name=\(card.name) age=\(seconds[0]) idle=\(seconds[1]) \
-        flags=\(card.isSubscribed ? "P" : "N") db=\(card.database) sub=\(card.subscriptions[0]) psub=\(card.subscriptions[1]) \
+        flags=\(card.flags) db=\(card.database) sub=\(card.subscriptions[0]) psub=\(card.subscriptions[1]) \
         ssub=\(card.subscriptions[2]) cmd=\(command.isEmpty ? "NULL" : command) user=\(card.user ?? "") \
         lib-name=\(card.library.name) lib-ver=\(card.library.version)
         """

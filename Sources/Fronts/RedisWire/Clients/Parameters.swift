@@ -38,6 +38,12 @@ final class Parameters: Sendable {
         changes[name] = try Glob(value).pattern.text
         continue
       }
+      if name == ClusterParameter.announcedVersion.rawValue,
+        value.isEmpty || value.count <= 12 && value.text.wholeMatch(of: /[0-9]+\.[0-9]+\.[0-9]+/) != nil
+      {
+        changes[name] = value.text
+        continue
+      }
       if name == ClusterParameter.keyEvents.rawValue {
         guard let events = KeyEvents(value.text) else {
           throw CommandError(

@@ -8,8 +8,14 @@ struct ServerCommands {
   let client: ClientIdentity
   let dispatcher: Dispatcher
 
-  /// The release whose behaviour Apus has. Clients choose their commands by it.
+  /// The release whose behaviour Apus has.
   static var redisVersion: String { "7.0.15" }
+
+  /// For `INFO` and `HELLO`. Some clients use later commands only where it is higher.
+  static func announcedVersion(in catalog: CatalogSnapshot) -> String {
+    let chosen = ClusterParameter.announcedVersion.value(in: catalog)
+    return chosen.isEmpty ? redisVersion : chosen
+  }
 
   private var services: RedisServices { server.services }
 

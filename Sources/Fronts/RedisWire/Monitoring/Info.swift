@@ -46,7 +46,8 @@ struct Info {
     case "Server":
       let uptime = (services.runtime.clock.monotonicNanoseconds() - server.started) / 1_000_000_000
       return [
-        "redis_version": ServerCommands.redisVersion, "apus_version": server.settings.release,
+        "redis_version": ServerCommands.announcedVersion(in: services.plane.catalog),
+        "apus_version": server.settings.release,
         "redis_mode": server.mode.rawValue,
         "os": "Linux", "arch_bits": 64, "process_id": getpid(),
         "run_id": Script.digest(of: Bytes(text: "\(services.peers.own) \(server.started)")),
@@ -56,7 +57,8 @@ struct Info {
     case "Clients":
       return [
         "connected_clients": counters[.connections], "maxclients": server.settings.connectionsMax,
-        "blocked_clients": counters[.blockedClients], "tracking_clients": 0,
+        "blocked_clients": counters[.blockedClients],
+        "tracking_clients": services.clients.all.count { $0.card.tracking != nil },
       ]
     case "Memory":
       let bytes = server.settings.residentBytes()

@@ -4,6 +4,7 @@ import Schema
 /// A parameter of `CONFIG` that holds for all nodes. The catalog has it, as a setting of the cluster's database.
 enum ClusterParameter: String, CaseIterable {
   case keyEvents = "notify-keyspace-events"
+  case announcedVersion = "apus-announced-version"
   case redeliveredLists = "apus-redelivered-lists"
 
   private var settingName: String { "redis." + rawValue.replacing("-", with: "_") }

@@ -36,6 +36,8 @@ extension ClusterTests {
         EXEC => [-1 1]
         GET c => 1
         """)
+      #expect(try writer.call("CLIENT", "LIST").brief.contains(" flags=t "))
+      #expect(try client.call("INFO", "clients").brief.contains("tracking_clients:1"))
       try writer.expect("MSET a 2 b 2 c 2 => OK")
       try expectInvalidation("[b]")
 
@@ -57,6 +59,18 @@ extension ClusterTests {
       try expectInvalidation("[user:1]")
       try writer.expect("FLUSHDB => OK")
       try expectInvalidation("nil")
+    }
+  }
+
+  @Test("All nodes name the release that the operator has chosen")
+  func redisAnnouncedVersion() throws {
+    try RedisCluster.with { redis in
+      let admin = try redis.client(1)
+      try admin.expect("CONFIG SET apus-announced-version 8 => !ERR\nCONFIG SET apus-announced-version 8.0.0 => OK")
+      #expect(try redis.client(2).call("HELLO").brief.contains("version 8.0.0"))
+      #expect(try redis.client(3).call("INFO", "server").brief.contains("redis_version:8.0.0"))
+      try admin.require("CONFIG", "SET", "apus-announced-version", "")
+      #expect(try admin.call("HELLO").brief.contains("version 7.0.15"))
     }
   }
 
