@@ -231,9 +231,16 @@ extension TabletLeader {
     }
     // One that is not prepared can never commit, and the leader before may have given its rows to others.
     let prepared = adopted.filter { $0.1.prepareTime != nil }
-    for (transaction, staged) in prepared {
+    // One that has spilled gives up awaited locks while it is resolved, and the ledger still lists them. Later holders keep those.
+    let spilled = prepared.filter { $0.1.spill != nil }.sorted { $0.1.prepareTime ?? .zero > $1.1.prepareTime ?? .zero }
+    let written = spilled.isEmpty ? [] : Set(prepared.flatMap { $0.1.documents.map(\.documentKey) })
+    for (transaction, staged) in prepared.filter({ $0.1.spill == nil }) + spilled {
       for strength in RowLockStrength.allCases {
-        let keys = staged.locks.filter { $0.strength == strength }.map(\.key).sorted(by: KeyRange.isLess)
+        var keys = staged.locks.filter { $0.strength == strength }.map(\.key).sorted(by: KeyRange.isLess)
+        if staged.spill != nil {
+          if strength.conflicts(with: .noKeyUpdate) { keys.removeAll(where: written.contains) }
+          keys = locks.free(LockTable.Wish(keys: keys, strength: strength), for: transaction.owner)
+        }
         adopt(keys, strength, for: transaction)
       }
     }
