@@ -422,7 +422,7 @@ package final class SimulatedCluster {
 
   /// Sets a node's data folder back to a copy; the node must be down.
   package func restoreFolder(of node: Int, from copy: FolderCopy) {
-    // The copy may be larger than the folder, and nobody could put it on a full disk.
+    // The copy may be larger than the folder, so an operator has to make room first.
     emptyDisk(of: node)
     world.disk(of: node).restore(copy.disk)
     if let stores = copy.stores { engines[node]?.copy = stores }

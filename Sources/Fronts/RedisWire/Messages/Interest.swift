@@ -7,8 +7,6 @@ struct Interest: Hashable, Comparable, Sendable {
   /// A pattern stands for all channels that begin as it does, in up to so many bytes.
   private static var prefixBytesMax: Int { 32 }
 
-  init(rawValue: UInt64) { self.rawValue = rawValue }
-
   init(_ topic: Channels.Topic) {
     switch topic {
     case .channel(let name): self.init(.channel, name)
