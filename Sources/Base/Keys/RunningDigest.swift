@@ -1,18 +1,25 @@
 import CXXHash
 
-/// A digest of a sequence of byte strings, for comparisons within one process. It is never stored or sent.
+/// A digest of a sequence of numbers and byte strings, for comparisons within one process. It is never stored or sent.
 package struct RunningDigest: Hashable, Sendable {
-  /// Each process has another one. With a known seed, a client could construct two values with one digest.
-  private static let seed = UInt64(truncatingIfNeeded: Hasher().finalize())
+  /// Each process has other ones. With known seeds, a client could construct two values with one digest.
+  private static let seeds = (ofValue: seed(0), ofNumber: seed(1))
 
   private var value: UInt64 = 0
 
   package init() {}
 
-  package var isEmpty: Bool { value == 0 }
-
-  package mutating func add(_ bytes: [UInt8]) {
-    let seed = value ^ Self.seed
-    value = max(1, bytes.withUnsafeBufferPointer { XXH3_64bits_withSeed($0.baseAddress, $0.count, seed) })
+  /// - Parameter kind: tells equal numbers of different meanings apart.
+  package mutating func add(_ number: Int64, kind: UInt8) {
+    let seeds = Self.seeds
+    let product = ((value &+ UInt64(kind)) ^ seeds.ofValue).multipliedFullWidth(
+      by: UInt64(bitPattern: number) ^ seeds.ofNumber)
+    value = product.high ^ product.low
   }
+
+  package mutating func add(_ bytes: UnsafeRawBufferPointer) {
+    value = XXH3_64bits_withSeed(bytes.baseAddress, bytes.count, value ^ Self.seeds.ofValue)
+  }
+
+  private static func seed(_ number: Int) -> UInt64 { UInt64(truncatingIfNeeded: number.hashValue) }
 }

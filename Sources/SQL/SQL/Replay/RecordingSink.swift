@@ -25,17 +25,41 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
 
   var client: (any ResultSink)?
   private var shown = ShownResult()
-  private var digest = ResultDigest()
+  private var scratch = ByteWriter(clusterVersion: ClusterVersion.known.upperBound)
+
+  private static let scratchBytesMax = 64 << 10
 
   /// What has been sent since the last call.
-  func take() -> ShownResult {
-    shown.digest = digest.take()
-    return exchange(&shown, with: ShownResult())
-  }
+  func take() -> ShownResult { exchange(&shown, with: ShownResult()) }
 
   /// Other sessions see an advisory lock, so a replay has to take the same ones at the same places.
   func note(lock keys: [Datum], result: Datum) {
-    digest.addEncoded { for value in keys + [result] { $0.write(value) } }
+    for value in keys + [result] { scratch.write(value) }
+    digestScratch()
+  }
+
+  private func digestScratch() {
+    scratch.bytes.withUnsafeBytes { shown.digest.add($0) }
+    scratch.bytes.removeAll(keepingCapacity: scratch.count <= Self.scratchBytesMax)
+  }
+
+  /// The usual values need no encoding. The columns say which type a number has.
+  private func digest(_ row: Row) {
+    for place in row.indices {
+      switch row[place] {
+      case .null: shown.digest.add(0, kind: 0)
+      case .bool(let flag): shown.digest.add(flag ? 1 : 0, kind: 1)
+      case .int2(let number): shown.digest.add(Int64(number), kind: 1)
+      case .int4(let number), .date(let number): shown.digest.add(Int64(number), kind: 1)
+      case .int8(let number), .timestamp(let number), .timestampTZ(let number): shown.digest.add(number, kind: 1)
+      case .text(var text): text.withUTF8 { shown.digest.add(UnsafeRawBufferPointer($0)) }
+      case let other:
+        scratch.write(other)
+        digestScratch()
+      }
+    }
+    // A row may have no columns.
+    shown.digest.add(0, kind: 2)
   }
 
   func columns(_ columns: [ResultColumn]) {
@@ -47,7 +71,7 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
   func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) throws(SQLError) -> Int {
     shown.hasBegun = true
     let count = try client?.rows(rows, columns: columns, settings: settings) ?? rows.count
-    for place in rows.startIndex..<rows.startIndex + count { digest.add(rows[place]) }
+    for place in rows.startIndex..<rows.startIndex + count { digest(rows[place]) }
     return count
   }
 
@@ -58,7 +82,8 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
 
   func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError) {
     shown.hasBegun = true
-    digest.addEncoded { $0.write(notice) }
+    scratch.write(notice)
+    digestScratch()
     try await client?.notice(notice, severity: severity)
   }
 
@@ -82,7 +107,7 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
   func copyOut(_ bytes: [UInt8], rowEnds: [Int]) async throws(SQLError) {
     var start = 0
     for end in rowEnds {
-      digest.addEncoded { $0.bytes += bytes[start..<end] }
+      bytes[start..<end].withUnsafeBytes { shown.digest.add($0) }
       start = end
     }
     try await client?.copyOut(bytes, rowEnds: rowEnds)
