@@ -47,6 +47,26 @@ struct LongResolutionTests {
     #expect(count("a branch links files") == 1)
   }
 
+  @Test("leaves a lock that it has given up to its next holder, also at a new leader")
+  func lockGivenUp() throws {
+    // The inserts make it large, so its locks stay in the ledger for as long as it is resolved.
+    func commit(rows: String) throws {
+      try OpenSession(on: 1, of: cluster).run(
+        "BEGIN; INSERT INTO parents SELECT generate_series(\(rows)); SELECT FROM parents WHERE k = 0 FOR UPDATE; COMMIT"
+      )
+    }
+    try commit(rows: "-900, -1")
+    try commit(rows: "1001, 1900")
+    for node in cluster.members {
+      cluster.crash(node)
+      try cluster.start(node)
+      cluster.advance(seconds: 3)
+    }
+    #expect(count("a new leader adopts a staged transaction") >= 2)
+    let update = "UPDATE parents SET k = 5000 WHERE k = 0 RETURNING k::int8"
+    #expect(try OpenSession(on: 1, of: cluster).run(update) == "5000")
+  }
+
   @Test("only delays the check of a foreign key on any node, and a statement's timeout holds")
   func foreignKey() throws {
     let insert = "INSERT INTO children VALUES (900)"
