@@ -119,6 +119,8 @@ package enum ClusterVersion {
   package static let regionalTables: UInt32 = 14
   /// From here on a home reports the random values, times and sequence values that its statement has taken.
   package static let reportedDraws: UInt32 = 14
+  /// From here on Redis fronts know fields that expire, the versions that tracking clients have seen, and each other's subscriptions.
+  package static let redisTracking: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -1,4 +1,5 @@
 import Coding
+import Keys
 import Values
 
 /// The shares of a confined table's rows that have its most common values or terms, without these.
@@ -51,6 +52,6 @@ package struct CommonShares: Sendable {
 
   /// Stored statistics depend on it. The product spreads the last bytes over the hash's first bits.
   private static func fingerprint(of bytes: [UInt8]) -> UInt16 {
-    UInt16((IndexTerm.fnv(bytes) &* 0x9e37_79b9_7f4a_7c15) >> 52)
+    UInt16((FNV.hash(bytes) &* 0x9e37_79b9_7f4a_7c15) >> 52)
   }
 }

@@ -1,3 +1,4 @@
+import Keys
 import Syntax
 
 /// A statement without its constants and comments, as `pg_stat_statements` shows it.
@@ -55,11 +56,10 @@ package struct NormalizedStatement: Sendable {
   }
 }
 
-/// FNV-1a: unlike `Hasher`, it gives the same value in every process.
 private struct TextHash {
-  var value: UInt64 = 0xcbf2_9ce4_8422_2325
+  var value = FNV.start
 
-  mutating func add(_ byte: UInt8) { value = (value ^ UInt64(byte)) &* 0x100_0000_01b3 }
+  mutating func add(_ byte: UInt8) { value = FNV.hash(CollectionOfOne(byte), from: value) }
 }
 
 /// Tells constants from the numbers and words that belong to the form of a statement. Takes the tokens in order.

@@ -54,9 +54,9 @@ struct UniqueKeys {
     return (freed, taken)
   }
 
-  /// FNV-1a. The order has to be the same in every process.
+  /// The order has to be the same in every process.
   private static func hash(_ key: [UInt8]) -> UInt64 {
-    key.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+    FNV.hash(key)
   }
 }
 

@@ -1,3 +1,5 @@
+import Keys
+
 /// What a node wants to hear of, as a hash. So it has a fixed size, and no name leaves the node. A collision costs a needless message.
 struct Interest: Hashable, Comparable, Sendable {
   private enum Kind: UInt8 { case channel, shard, prefix, turns }
@@ -25,7 +27,7 @@ struct Interest: Hashable, Comparable, Sendable {
     var prefix = Interest(.prefix, [])
     var all = [Interest(.channel, channel), prefix]
     for byte in channel.prefix(prefixBytesMax) {
-      prefix.append(byte)
+      prefix.rawValue = FNV.hash(CollectionOfOne(byte), from: prefix.rawValue)
       all.append(prefix)
     }
     return all
@@ -33,12 +35,7 @@ struct Interest: Hashable, Comparable, Sendable {
 
   static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 
-  /// By FNV-1a, which all nodes compute alike.
   private init(_ kind: Kind, _ bytes: some Sequence<UInt8>) {
-    rawValue = 0xcbf2_9ce4_8422_2325
-    append(kind.rawValue)
-    for byte in bytes { append(byte) }
+    rawValue = FNV.hash(bytes, from: FNV.hash(CollectionOfOne(kind.rawValue)))
   }
-
-  private mutating func append(_ byte: UInt8) { rawValue = (rawValue ^ UInt64(byte)) &* 0x100_0000_01b3 }
 }

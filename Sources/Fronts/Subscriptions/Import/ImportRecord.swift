@@ -1,3 +1,5 @@
+import Keys
+
 /// What `apus import` knows about the definitions of both databases. It is the comment of the import's subscription.
 package struct ImportRecord: Sendable {
   /// Of the subscription.
@@ -35,8 +37,7 @@ package struct ImportRecord: Sendable {
     return "COMMENT ON SUBSCRIPTION \(Self.name) IS '\(Self.prefix)\(text)'"
   }
 
-  /// FNV-1a.
   package static func checksum(of text: String) -> UInt64 {
-    text.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+    FNV.hash(text.utf8)
   }
 }

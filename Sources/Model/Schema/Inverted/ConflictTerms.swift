@@ -1,3 +1,4 @@
+import Keys
 import Values
 
 extension IndexDescriptor {
@@ -6,7 +7,7 @@ extension IndexDescriptor {
     for (place, key) in (method?.keys ?? []).enumerated() where key.exclusionOperator == "=" {
       bytes += try TermKind.ordered(values[place], as: keys[place].expression.type)
     }
-    return IndexTerm(bigEndian: IndexTerm.fnv(bytes))
+    return IndexTerm(bigEndian: FNV.hash(bytes))
   }
 
   /// The first key whose intervals conflict only where they meet.
@@ -40,7 +41,7 @@ extension IndexDescriptor {
       bytes += ranges[0].first
     }
     guard !bytes.isEmpty, let intervals = takeRanges(ofKey: narrowingKey) else { return parts }
-    let group = [0xfe] + IndexTerm(bigEndian: IndexTerm.fnv(bytes))
+    let group = [0xfe] + IndexTerm(bigEndian: FNV.hash(bytes))
     return rest + [.any(intervals.map { $0.prefixed(by: group) })]
   }
 

@@ -1,19 +1,20 @@
+import Keys
 import Values
 
 /// The terms of a `jsonb`. That of a scalar is a hash of it and of the keys that lead to it; arrays on the way do not count.
 enum JSONTerms {
-  private static let root = IndexTerm.fnv([])
+  private static let root = FNV.hash([])
 
   private static func path(_ path: UInt64, _ key: some Sequence<UInt8>) -> UInt64 {
-    IndexTerm.fnv(CollectionOfOne(0xff), from: IndexTerm.fnv(key, from: path))
+    FNV.hash(CollectionOfOne(0xff), from: FNV.hash(key, from: path))
   }
 
   static func term(ofKey key: String) -> IndexTerm { [2] + key.utf8 }
 
   private static func collect(_ value: JSONB.Part, at path: UInt64, into terms: inout [IndexTerm]) {
     func add(_ kind: UInt8, _ text: some Sequence<UInt8>) {
-      let start = IndexTerm.fnv(CollectionOfOne(kind), from: path)
-      terms.append([1] + IndexTerm(bigEndian: IndexTerm.fnv(text, from: start)))
+      let start = FNV.hash(CollectionOfOne(kind), from: path)
+      terms.append([1] + IndexTerm(bigEndian: FNV.hash(text, from: start)))
     }
     switch value.kind {
     case .null, .boolean: add(0, value.description.utf8)

@@ -100,14 +100,14 @@ package enum TermKind: UInt8, Sendable {
   }
 
   private static func term(of pair: KeyValueStore.Pair) -> IndexTerm {
-    [1] + IndexTerm(bigEndian: IndexTerm.fnv(KeyValueStore([pair]).held))
+    [1] + IndexTerm(bigEndian: FNV.hash(KeyValueStore([pair]).held))
   }
 
   /// A hash for each, from the empty path to the whole one.
   private static func ancestors(of path: Datum) -> [IndexTerm] {
-    var hashes = [IndexTerm.fnv([])]
+    var hashes = [FNV.hash([])]
     for label in TextFormat.text(path, as: SQLType(.ltree)).utf8.split(separator: UInt8(ascii: ".")) {
-      hashes.append(IndexTerm.fnv(Array(label) + [0xff], from: hashes[hashes.count - 1]))
+      hashes.append(FNV.hash(Array(label) + [0xff], from: hashes[hashes.count - 1]))
     }
     return hashes.map { IndexTerm(bigEndian: $0) }
   }

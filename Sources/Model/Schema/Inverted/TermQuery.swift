@@ -87,13 +87,6 @@ extension IndexTerm {
   /// As an entry has it. Cutting a long term keeps the order, and only adds candidates.
   func stored(behind prefix: IndexTerm) -> IndexTerm { prefix + self.prefix(Self.storedBytesMax) }
 
-  /// FNV-1a of the bytes, continuing from an earlier hash. Stored terms depend on it.
-  static func fnv(_ bytes: some Sequence<UInt8>, from start: UInt64 = 0xcbf2_9ce4_8422_2325) -> UInt64 {
-    var hash = start
-    for byte in bytes { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-    return hash
-  }
-
   init(bigEndian value: UInt64) { self = Swift.withUnsafeBytes(of: value.bigEndian) { Array($0) } }
 }
 

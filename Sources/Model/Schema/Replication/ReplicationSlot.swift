@@ -47,7 +47,7 @@ package struct ReplicationSlot: Hashable, Sendable {
   }
 
   /// What the catalog files it under: the FNV-1a hash of its name.
-  package var key: UInt64 { name.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } }
+  package var key: UInt64 { FNV.hash(name.utf8) }
 
   /// Whether the writes to its database have to record their steps.
   package var wantsSteps: Bool { loss == nil && plugin != Self.standbyPlugin }
