@@ -55,8 +55,9 @@ struct LongResolutionTests {
         "BEGIN; INSERT INTO parents SELECT generate_series(\(rows)); SELECT FROM parents WHERE k = 0 FOR UPDATE; COMMIT"
       )
     }
-    try commit(rows: "-900, -1")
-    try commit(rows: "1001, 1900")
+    // The first one has keys on both sides of the locked one, which the leader then resolves early.
+    try commit(rows: "-999000, 999000, 2000")
+    try commit(rows: "2000001, 2000900")
     for node in cluster.members {
       cluster.crash(node)
       try cluster.start(node)
