@@ -64,8 +64,8 @@ struct LongResolutionTests {
       cluster.advance(seconds: 3)
     }
     #expect(count("a new leader adopts a staged transaction") >= 2)
-    let update = "UPDATE parents SET k = 5000 WHERE k = 0 RETURNING k::int8"
-    #expect(try OpenSession(on: 1, of: cluster).run(update) == "5000")
+    let update = "UPDATE parents SET k = 5001 WHERE k = 0 RETURNING k::int8"
+    #expect(try OpenSession(on: 1, of: cluster).run(update) == "5001")
   }
 
   @Test("only delays the check of a foreign key on any node, and a statement's timeout holds")
