@@ -121,6 +121,10 @@ package enum ClusterVersion {
   package static let reportedDraws: UInt32 = 14
   /// From here on Redis fronts know fields that expire, the versions that tracking clients have seen, and each other's subscriptions.
   package static let redisTracking: UInt32 = 14
+  /// An index build waits between its steps for as long as its table's writers take.
+  package static let patientBuilds: UInt32 = 14
+  /// A primary key may hash the tags of its values.
+  package static let hashTags: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

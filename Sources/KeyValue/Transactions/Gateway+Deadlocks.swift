@@ -40,7 +40,11 @@ extension Gateway {
   private func arrived(_ probe: DeadlockProbe) {
     guard let target = transactions[probe.target], transactions.isNew(probe, now: router.now) else { return }
     // Advisory locks have transactions of their own. Each holds while its session waits in another one.
-    let steps = transactions.ofSession(of: target).filter { !$0.blockers.isEmpty }.flatMap { waiting in
+    let now = router.now
+    let blocked = transactions.ofSession(of: target).filter { waiting in
+      !waiting.blockers.isEmpty && !waiting.state.withLock { $0.queue.stops(probeAlong: probe.path, now: now) }
+    }
+    let steps = blocked.flatMap { waiting in
       let path = waiting.id == probe.target ? probe.path : probe.path + [probe.target]
       return DeadlockProbe(path: path, target: waiting.id).step(blockers: waiting.blockers)
     }

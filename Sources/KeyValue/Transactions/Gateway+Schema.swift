@@ -20,7 +20,14 @@ extension Gateway {
   package func change(
     _ change: CatalogChange, options: TransactionOptions, deadline: Deadline?
   ) async throws(SQLError) -> CatalogChangeResult {
+    let before = catalog
     try await awaitUsers(of: change, options: options, deadline: deadline)
+    // The step before has spared the writers that have ended now.
+    if case .alterTable(let id, .setIndexState) = change.unwrapped, let table = before.tables[id],
+      before.oldestWritableVersion(of: table) < table.version
+    {
+      try await fence([table], owner: nil, deadline: deadline)
+    }
     return try await make(change, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds, deadline: deadline)
   }
 
@@ -38,8 +45,8 @@ extension Gateway {
     let tables = Self.tablesWritten(under: change, in: catalog).sorted().compactMap { catalog.tables[$0] }
     // The change is made, whatever becomes of the statement: a cancel or a timeout must not let the client think otherwise.
     let isFenced = await Task(executorPreference: router.loop) {
-      (try? await self.fence(tables, owner: nil, deadline: Deadline(nanoseconds: self.router.now + Self.fencePatience)))
-        != nil
+      let soon = Deadline(nanoseconds: self.router.now + Self.fencePatience)
+      return (try? await self.fence(tables, at: catalog.oldestWritableVersion, owner: nil, deadline: soon)) != nil
     }.value
     guard isFenced else {
       throw Router.unknown("The definition is changed, but not every tablet of the table could be told.")
@@ -117,11 +124,14 @@ extension Gateway {
   }
 
   /// Writes the tables' versions through the logs of their tablets (`SchemaFence`).
-  func fence(_ tables: [TableDescriptor], owner: TransactionID?, deadline: Deadline?) async throws(SQLError) {
+  func fence(
+    _ tables: [TableDescriptor], at version: (TableDescriptor) -> UInt32 = \.version, owner: TransactionID?,
+    deadline: Deadline?
+  ) async throws(SQLError) {
     let catalog = catalog
     var fences: [TabletID: [SchemaFence]] = [:]
     for table in tables {
-      let fence = SchemaFence(table.id, version: table.version, owner: owner)
+      let fence = SchemaFence(table.id, version: version(table), owner: owner)
       // Those that it had before it was emptied still take rows from who has not heard of that.
       let former =
         catalog.tablets.values.filter { $0.table == table.id }
@@ -179,7 +189,7 @@ extension Gateway {
 
   // MARK: Waiting
 
-  /// Whether no other transaction is changing the table or has waited for longer to change it, and all nodes know where its rows are.
+  /// Whether no other transaction is changing the table or is ahead in a queue, and all nodes know where its rows are.
   func isWritable(_ table: TableID, by transaction: GatewayTransaction?) -> Bool {
     blocker(ofWritesTo: table, by: transaction) == nil
       && (services.displaced.version(of: table) == nil || !Rule.writersAwaitDisplacedTables.holds)
@@ -193,33 +203,55 @@ extension Gateway {
     if isWritable(table, by: transaction) { return }
     // A home does not wait, so it asks here for its next statement.
     _ = isAwaitingSpread(for: table)
+    defer { transaction?.queue(behind: nil) }
     try await wait(
       for: transaction, on: table, toWrite: true, lockTimeoutMilliseconds: lockTimeoutMilliseconds, deadline: deadline
-    ) { self.blocker(ofWritesTo: table, by: transaction).map { [$0] } ?? [] }
+    ) {
+      let found = self.blocker(ofWritesTo: table, by: transaction)
+      transaction?.queue(behind: found == self.catalog.holder(of: table) ? nil : found)
+      return found.map { [$0] } ?? []
+    }
   }
 
-  /// The transaction that is changing the table, or has waited for longer to change it.
+  /// The transaction that is changing the table, or one behind which the writer has to queue.
   private func blocker(ofWritesTo table: TableID, by transaction: GatewayTransaction?) -> TransactionID? {
     let catalog = catalog
     if let holder = catalog.holder(of: table, besides: transaction?.id) { return holder }
+    if claims.isEmpty { return nil }
     // The claimant waits for those who have something there already.
-    return claimant(of: table, before: transaction, in: catalog).flatMap { transaction?.uses(table) == true ? nil : $0 }
+    if transaction?.uses(table) != true, let found = claimant(of: table, before: transaction, in: catalog) {
+      return found
+    }
+    return passedChange(by: transaction)
   }
 
-  /// Nil also where the claimant waits for the transaction in another table that it has claimed, or for its `LOCK TABLE`.
+  /// Nil also where the claimant waits for the transaction: in another table that it has claimed, or for a table lock.
   func claimant(of table: TableID, before transaction: GatewayTransaction?, in catalog: CatalogSnapshot)
     -> TransactionID?
   {
     guard let found = claims.claimant(of: table, before: transaction?.id, in: catalog, now: router.now) else {
       return nil
     }
+    guard let transaction else { return found }
+    if transaction.hasLeftQueues { return nil }
     let claimed = claims.tables(of: found, in: catalog, now: router.now)
-    if lockingSessions[transaction?.options.processID]?.locks(upTo: .command).contains(where: {
-      claimed.contains($0.table)
-    }) == true {
-      return nil
+    if let session = lockingSessions[transaction.options.processID] {
+      if session.locks(upTo: .command).contains(where: { claimed.contains($0.table) }) { return nil }
+      let exclusions = claims.exclusions(in: catalog, now: router.now)
+      if exclusions.contains(where: { $0.claimant == found && $0.awaits(session) }) { return nil }
     }
-    return claimed.contains { $0 != table && transaction?.uses($0) == true } ? nil : found
+    return claimed.contains { $0 != table && transaction.uses($0) } ? nil : found
+  }
+
+  /// A migration at whose table a query of the transaction would have waited in PostgreSQL. The transaction waits for it before it
+  /// locks or writes anything. Otherwise the migration could come to wait for that, and the transaction for the migration's table.
+  func passedChange(by transaction: GatewayTransaction?) -> TransactionID? {
+    let exclusions = claims.exclusions(in: catalog, now: router.now).filter { $0.claimant != transaction?.id }
+    guard !exclusions.isEmpty, let transaction, !transaction.hasLeftQueues,
+      let session = lockingSessions[transaction.options.processID]
+    else { return nil }
+    let read = Set(session.all.map(\.table)).subtracting(session.locks(upTo: .command).map(\.table))
+    return exclusions.first { read.contains($0.table) && !$0.awaits(session) && !transaction.uses($0.table) }?.claimant
   }
 
   private static var waitNanoseconds: UInt64 { 20_000_000 }

@@ -20,16 +20,29 @@ extension Gateway {
     options: TransactionOptions,
     deadline: Deadline?
   ) async throws(SQLError) {
-    var request = TableUsersRequest(tables: [], claimant: TransactionID(start: .zero, client: 0, gateway: router.node))
-    request.locks = LockQuestion(
-      tables: tables, mode: session.mode, session: session.processID, origin: origin,
-      held: session.locks(upTo: .command).filter { $0.mode == .accessExclusive }.map(\.table))
-    var holders = await users(request)
-    if holders.isEmpty { return }
+    guard let first = tables.first else { return }
     // For the search for deadlocks, and for those who ask who waits.
     let waiting = id.flatMap { transactions[$0] } ?? beginTransaction(options)
     defer { if waiting.id != id { transactions.remove(waiting.id) } }
-    try await wait(for: waiting, on: tables[0], deadline: deadline) {
+    if passedChange(by: waiting) != nil {
+      defer { waiting.queue(behind: nil) }
+      try await wait(for: waiting, on: first, deadline: deadline) {
+        let found = self.passedChange(by: waiting)
+        waiting.queue(behind: found)
+        return found.map { [$0] } ?? []
+      }
+    }
+    // Only a table that another transaction holds can have a lock that a weak mode has to wait for.
+    let asked = tables.filter { session.mode > .rowExclusive || catalog.holder(of: $0, besides: id) != nil }
+    if asked.isEmpty { return }
+    var request = TableUsersRequest(tables: [], claimant: waiting.id)
+    request.isClaim = id != nil && session.mode == .accessExclusive
+    request.locks = LockQuestion(
+      tables: asked, mode: session.mode, session: session.processID, origin: origin,
+      held: session.locks(upTo: .command).filter { $0.mode == .accessExclusive }.map(\.table))
+    var holders = await users(request)
+    if holders.isEmpty { return }
+    try await wait(for: waiting, on: asked[0], deadline: deadline) {
       holders = await self.users(request).filter(holders.contains)
       return holders
     }
@@ -159,15 +172,17 @@ extension Gateway {
   }
 
   func ownUsers(_ request: TableUsersRequest) -> [TransactionID] {
-    if request.isClaim { claims.claim(request.tables, for: request.claimant, in: catalog, now: router.now) }
+    let excluded = request.isClaim && request.locks?.origin == .query ? request.locks?.tables : nil
+    if request.isClaim { claims.claim(excluded ?? request.tables, for: request.claimant, in: catalog, now: router.now) }
     let users = transactions.all.filter { transaction in
       transaction.id != request.claimant
         && request.tables.contains { transaction.uses($0, writing: request.isOfWriters) }
     }
     let holders = lockingSessions.all.filter { session in
       request.locks?.concerns(session) == true && !users.contains { $0.options.processID == session.processID }
-    }
-    return users.map(\.id) + holders.compactMap(holder)
+    }.compactMap(holder)
+    if let excluded { claims.exclude(readersOf: excluded, for: request.claimant, awaiting: holders, now: router.now) }
+    return users.map(\.id) + holders
   }
 
   /// A session that has only read may have no transaction here, and reports of waits need one.
@@ -186,6 +201,14 @@ extension GatewayTransaction {
       state.loading.contains(table) || state.relations.writesRows(of: table).map { $0 || !writing } ?? false
     }
   }
+
+  /// - Parameter other: the transaction that its statement lets go first; nil when it queues no longer.
+  func queue(behind other: TransactionID?) {
+    let now = router.now
+    state.withLock { $0.queue.wait(behind: other, now: now) }
+  }
+
+  var hasLeftQueues: Bool { state.withLock { $0.queue.hasLeft } }
 }
 
 /// Asks a node which of its transactions use some tables.
@@ -196,7 +219,8 @@ struct TableUsersRequest: Sendable {
   var isOfWriters = false
   /// Whether others have to wait for the change until its transaction is over.
   var excludesOthers = true
-  /// Transactions that have nothing in the tables yet are to wait for the claimant.
+  /// Transactions that have nothing in the tables yet are to wait for the claimant. With a question for the locks of queries, it
+  /// claims the tables of that question.
   var isClaim = false
   /// Nodes of cluster version 13 do not read it.
   var locks: LockQuestion?

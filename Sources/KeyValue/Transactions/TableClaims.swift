@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Schema
 import Synchronization
 import Values
@@ -19,7 +20,25 @@ final class TableClaims: Sendable {
       until > now && catalog.tables[table]?.version == version && copy.map { catalog.pending[$0] != nil } ?? true
     }
   }
+
+  /// A transaction has claimed a table in a mode that keeps queries out in PostgreSQL. That counts while it has the claim or the table.
+  struct Exclusion {
+    let table: TableID
+    let claimant: TransactionID
+    /// Those that stand for the table locks which this node's sessions had at the first claim.
+    fileprivate let awaited: [TransactionID]
+    fileprivate var renewedAt: UInt64
+
+    /// Whether the claimant waits for a session's locks.
+    func awaits(_ session: SessionLocks) -> Bool { session.knownHolder.map(awaited.contains) ?? false }
+  }
+
   private let claims = Mutex<[TableID: Claim]>([:])
+  private let excluded = Mutex<[Exclusion]>([])
+  private let wasUsed = Atomic(false)
+
+  /// A change takes far less from its last claim until it has the table.
+  private static let exclusionGap: UInt64 = 10_000_000_000
 
   static let lifetime: UInt64 = 300_000_000
   /// A writer that slips in between a claim and its change fails. A move may be the cluster's own, so it must not cause that on a
@@ -38,6 +57,38 @@ final class TableClaims: Sendable {
           return
         }
         claims[table.id] = Claim(claimant: claimant, version: table.version, until: until, copy: copy)
+        wasUsed.store(true, ordering: .sequentiallyConsistent)
+      }
+    }
+    excluded.withLock { all in
+      for place in all.indices where all[place].claimant == claimant { all[place].renewedAt = now }
+    }
+  }
+
+  /// Whether there is surely no claim and no exclusion.
+  var isEmpty: Bool { !wasUsed.load(ordering: .sequentiallyConsistent) }
+
+  /// Makes the claimant's claims of some tables exclusions, unless they are already.
+  func exclude(readersOf tables: [TableID], for claimant: TransactionID, awaiting: [TransactionID], now: UInt64) {
+    excluded.withLock { all in
+      for table in tables where !all.contains(where: { $0.table == table && $0.claimant == claimant }) {
+        all.append(Exclusion(table: table, claimant: claimant, awaited: awaiting, renewedAt: now))
+      }
+      wasUsed.store(true, ordering: .sequentiallyConsistent)
+    }
+  }
+
+  /// Those that count now. It forgets what has ended.
+  func exclusions(in catalog: CatalogSnapshot, now: UInt64) -> [Exclusion] {
+    claims.withLock { claims in
+      claims = claims.filter { $0.value.holds($0.key, in: catalog, now: now) }
+      func counts(_ one: Exclusion) -> Bool {
+        claims[one.table]?.claimant == one.claimant || catalog.holder(of: one.table) == one.claimant
+      }
+      return excluded.withLock { all in
+        all.removeAll { !counts($0) && $0.renewedAt + Self.exclusionGap < now }
+        if all.isEmpty, claims.isEmpty { wasUsed.store(false, ordering: .sequentiallyConsistent) }
+        return all.filter(counts)
       }
     }
   }

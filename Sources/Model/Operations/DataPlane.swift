@@ -90,8 +90,7 @@ package protocol DataPlane: AnyObject, Sendable {
   func mind(_ locks: SessionLocks)
 
   /// Returns when the other sessions' present locks on some tables have ended, as far as they cross the mode of a session's statement.
-  /// It holds up no session meanwhile.
-  /// - Parameter transaction: that of the waiting statement, if it has begun.
+  /// - Parameter transaction: that of the waiting statement, if it has begun. In the strongest mode, later writers queue behind it.
   func awaitLocks(
     on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks,
     in transaction: TransactionID?, options: TransactionOptions,

@@ -73,6 +73,9 @@ package final class SessionLocks: Sendable {
     holder?.end()
   }
 
+  /// Nil until a statement has asked for the `holder`.
+  package var knownHolder: TransactionID? { state.withLock { $0.holder?.id } }
+
   /// The transaction that stands for these locks in reports of waits. The first call begins it, and it ends with the locks.
   /// - Returns: nil where they have gone meanwhile.
   package func holder(_ begin: () -> (id: TransactionID, end: @Sendable () -> Void)) -> TransactionID? {

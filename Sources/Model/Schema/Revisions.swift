@@ -13,6 +13,8 @@ package struct Revisions: Sendable {
     package var time: HybridTime
     /// Of a relation that has changed.
     var readLimits: ReadLimits?
+    /// The version that a step of an index build has given a table, if that is its last change.
+    var buildStep: UInt32?
 
     package init(version: UInt64, time: HybridTime) {
       self.version = version
@@ -45,6 +47,8 @@ package struct Revisions: Sendable {
     if let old, let new, old.isStored {
       revision.readLimits = limits ?? ReadLimits(from: old.version)
       revision.readLimits?.note(from: old, to: new, at: committed)
+      if new.version == old.version { revision.buildStep = objects[id]?.buildStep }
+      if new.isBuildStep(after: old) { revision.buildStep = new.version }
     }
     note(revision, of: id, isRemoval: new == nil)
     // Reads go on in the retired relation. The entry goes with that one.

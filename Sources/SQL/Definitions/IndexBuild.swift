@@ -16,8 +16,8 @@ import Values
 /// deleteOnly ─▶ writeOnly ─▶ (entries of the rows that are there) ─▶ ready
 /// ```
 ///
-/// Each state has reached every live node before the next one is asked for, so at any time two neighbouring states are in
-/// use at most. A row written under `writeOnly` has its entry; every other one is met by the scan, which begins after
+/// Each step first waits for the table's open writers, and reaches every live node before the next one. So at any time two
+/// neighbouring states are in use at most. A row written under `writeOnly` has its entry; every other one is met by the scan, which begins after
 /// that. If anything fails before the end, the index goes away again; where this node stops, the catalog's leader sees to that.
 ///
 /// The entries of the scan are sorted and ingested ("Building an index" on the module's page).
@@ -67,7 +67,8 @@ struct IndexBuild {
     }
     do throws(SQLError) {
       if made.nearest != nil { try await trainBesideWriters(made, of: table.id) }
-      try await setState(.writeOnly, relation, of: table.id, readableFrom: .zero)
+      // The second step waits for the transactions that have written under `deleteOnly`, and refuses them from then on.
+      for _ in 1...2 { try await setState(.writeOnly, relation, of: table.id, readableFrom: .zero) }
       try await fill(relation, of: table.id)
       try await validate(made, of: table.id)
       activity.advance { $0.phase = .finishing }

@@ -30,18 +30,18 @@ struct WriterBesideBuildTests {
     #expect(error?.state.code == "42704")
   }
 
-  @Test("can commit more than four seconds later only by a replay", arguments: [true, false])
-  func longWriterBesideBuild(replays: Bool) throws {
-    cluster.advance(seconds: 5)
-    if replays {
-      try writer.run("COMMIT")
-    } else {
-      let error = #expect(throws: SQLError.self) { try writer.run("SET apus.replay = off; COMMIT") }
-      #expect(error?.state == .serializationFailure)
+  @Test("can commit much later, as can one that begins during each further step")
+  func longWriterBesideBuild() throws {
+    var open = writer
+    for key in 4..<8 {
+      cluster.advance(seconds: 12)
+      let next = try OpenSession(on: 1 + key % 3, of: cluster)
+      try next.run("BEGIN ISOLATION LEVEL REPEATABLE READ; INSERT INTO indexed VALUES (\(key), \(key))")
+      try open.run("SET apus.replay = off; UPDATE indexed SET v = -v WHERE k = \(key - 1); COMMIT")
+      open = next
     }
+    try open.run("COMMIT")
     _ = try build()
-    #expect(
-      try writer.run("SELECT count(*), cardinality(apus_check('indexed'))::int8 FROM indexed")
-        == (replays ? "3 0" : "2 0"))
+    #expect(try writer.run("SELECT count(*), cardinality(apus_check('indexed'))::int8 FROM indexed") == "7 0")
   }
 }

@@ -425,7 +425,9 @@ extension GatewayTransaction {
     let required = gateway.requiredCatalog
     for (table, version) in written where catalog.pending[table]?.owner != id {
       if let known = required.tables[table] {
-        if version < known.version { throw Gateway.changed(known.name) }
+        if version < known.version, version < required.oldestWritableVersion(of: known) {
+          throw Gateway.changed(known.name)
+        }
       } else if catalog.tables[table] == nil, table.rawValue <= required.drawn.table {
         throw hasLostChanges ? .transactionLost : Gateway.dropped
       }
@@ -437,7 +439,8 @@ extension GatewayTransaction {
     let now = router.now
     return state.withLock { state in
       let isOlder = state.relations.writtenVersions.contains { table, version in
-        catalog.pending[table]?.owner != id && catalog.tables[table].map { version < $0.version } ?? true
+        catalog.pending[table]?.owner != id
+          && catalog.tables[table].map { version < catalog.oldestWritableVersion(of: $0) } ?? true
       }
       guard isOlder else { return false }
       let since = state.olderSince ?? now

@@ -26,6 +26,7 @@ package final class GatewayTransaction: Transaction {
     var lastRead: HybridTime?
     /// Since when a table that it has written to has a newer version; monotonic nanoseconds.
     var olderSince: UInt64?
+    var queue = QueuePlace()
     /// Whether indexes are following a part of a large statement (`EarlyChanges`).
     var handsChanges = false
     /// Tables for which it sorts rows, or has done so.

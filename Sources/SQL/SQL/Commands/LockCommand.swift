@@ -36,13 +36,11 @@ enum LockCommand {
     }
     var tables = locked.filter(\.isTable)
     guard mode > rowExclusive else {
-      // Only a table that another transaction holds can have a stronger lock, so most statements ask no other node.
-      let held = tables.map(\.id).filter {
-        session.dataPlane.catalog.holder(of: $0, besides: session.transaction?.data?.id) != nil
-      }
-      try await TableLocks.awaitLocks(on: held, isNoWait: isNoWait, in: session)
-      // The holder may have dropped a table, or given its name to another one.
-      if tables.contains(where: { held.contains($0.id) && session.catalog.tables[$0.id]?.name != $0.name }) {
+      // So it queues behind a change that has claimed one of them.
+      session.lock(reading: tables.map(\.id))
+      try await TableLocks.awaitLocks(on: tables.map(\.id), isNoWait: isNoWait, in: session)
+      // That change may have dropped a table, or given its name to another one.
+      if tables.contains(where: { session.catalog.tables[$0.id]?.name != $0.name }) {
         return try await run(relations, mode: mode, isNoWait: isNoWait, execution, in: session, sink: sink)
       }
       tables = tables.compactMap { session.catalog.tables[$0.id] }

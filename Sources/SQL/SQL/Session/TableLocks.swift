@@ -19,13 +19,13 @@ enum TableLocks {
       guard alterations.contains(where: { if case .addColumn = $0 { true } else { false } }) else { return }
       awaited = .preparedQuery
     }
-    let relations = syntax.relationsTakenFromReaders
+    let relations = syntax.relationsTakenFromReaders(isAlone: session.isAlone)
     // A step of a definition may hold tables already for which later readers wait.
     if relations.isEmpty || session.place.isPart { return }
     let context = session.bindingContext()
     let held = locks.locks(upTo: .command).filter { $0.mode == .accessExclusive }.map(\.table)
     // The statement itself refuses a role without the right.
-    let objects = relations.compactMap(context.object).filter {
+    let objects = relations.compactMap { syntax.table(lockedFor: $0, context) }.filter {
       session.rights.owns($0) || session.rights.has(.truncate, on: $0) || session.rights.has(.update, on: $0)
     }
     var tables = objects.map { $0.partition?.table ?? $0.id }
@@ -36,9 +36,12 @@ enum TableLocks {
         next += 1
       }
     }
+    if !session.isAlone { tables += objects.flatMap(syntax.parents) }
     tables = tables.filter {
       session.dataPlane.catalog.tables[$0]?.isTemporary == false && !held.contains($0)
     }
+    // A block may go on to other tables. Its transaction claims these, so that no later one gets between it and them.
+    if !session.isAlone, !tables.isEmpty { _ = try session.beginData() }
     var isNoWait = false
     if case .lockTables(_, _, true) = syntax { isNoWait = true }
     try await awaitLocks(on: tables, upTo: awaited, isNoWait: isNoWait, in: session)
@@ -101,15 +104,38 @@ extension BoundStatement {
 }
 
 extension StatementSyntax {
-  fileprivate var relationsTakenFromReaders: [RelationSyntax] {
+  /// A query can do without an index. So only a block waits before it drops one, to keep PostgreSQL's order of transactions.
+  fileprivate func relationsTakenFromReaders(isAlone: Bool) -> [RelationSyntax] {
     guard lockMode == .accessExclusive else { return [] }
     return switch self {
+    case .dropIndexes(let relations, _, _, _) where !isAlone: relations
     case .dropTables(let relations, _, _), .truncate(let relations, _, _), .lockTables(let relations, _, _): relations
     case .rename(let rename) where [.table, .column, .materializedView].contains(rename.type): [rename.relation]
     case .alterTable(_, let relation, _, _), .moveToSchema(_, let relation, _, _), .refreshView(let relation, _, _):
       [relation]
     default: []
     }
+  }
+
+  fileprivate func table(lockedFor relation: RelationSyntax, _ context: BindingContext) -> TableDescriptor? {
+    guard case .dropIndexes = self else { return context.object(relation) }
+    let indexes = context.schemas(of: relation).compactMap { context.catalog.relation(schema: $0, name: relation.name) }
+    return indexes.first?.indexedTable.flatMap { context.catalog.tables[$0] }
+  }
+
+  /// The tables to which the foreign keys refer that it drops from a table. PostgreSQL locks them like that table.
+  fileprivate func parents(of table: TableDescriptor) -> [TableID] {
+    table.foreignKeys.filter { key in
+      if case .dropTables = self { return true }
+      guard case .alterTable(_, _, let alterations, _) = self else { return false }
+      return alterations.contains { alteration in
+        switch alteration {
+        case .dropConstraint(let name, _, _): name == key.name
+        case .dropColumn(let name, _, _): key.columns.contains { table.columns[$0].name == name }
+        default: false
+        }
+      }
+    }.map(\.referencedTable)
   }
 }
 

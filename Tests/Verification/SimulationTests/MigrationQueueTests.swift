@@ -1,0 +1,70 @@
+import Simulation
+import Testing
+import Values
+
+/// No replay hides a deadlock here.
+@Suite("A block that comes later than a migration of two tables")
+struct MigrationQueueTests {
+  private let cluster: SimulatedCluster
+  private let migration: OpenSession
+  private let earlier: OpenSession
+  private let later: OpenSession
+
+  init() throws {
+    cluster = try SimulatedCluster.withTable(seed: 7).0
+    migration = try OpenSession(on: 1, of: cluster, connection: 1)
+    earlier = try OpenSession(on: 2, of: cluster, connection: 1)
+    later = try OpenSession(on: 3, of: cluster, connection: 1)
+    for table in ["a", "b", "c"] {
+      try migration.run("CREATE TABLE \(table) (k int8 PRIMARY KEY, v int8); INSERT INTO \(table) VALUES (1, 1)")
+    }
+    for session in [earlier, later] { try session.run("SET apus.replay = off") }
+  }
+
+  /// Lets it run until it has ended or waits.
+  private func start(_ sql: String, in session: OpenSession) throws -> () throws -> String {
+    defer { cluster.advance(seconds: 1) }
+    return try session.start(sql)
+  }
+
+  @Test("writes behind it, while it waits for a reader")
+  func writer() throws {
+    try earlier.run("BEGIN; SELECT v FROM b")
+    let altered = try start("BEGIN; ALTER TABLE a ADD w int; ALTER TABLE b ADD w int; COMMIT", in: migration)
+    let written = try start("BEGIN; UPDATE b SET v = 2; UPDATE a SET v = 2; COMMIT", in: later)
+    try earlier.run("UPDATE b SET v = v + 10; COMMIT")
+    _ = try altered() + written()
+    #expect(try earlier.run("SELECT a.v, b.v FROM a, b") == "2 2")
+  }
+
+  @Test(
+    "reads its table at once, and then writes no other one before it",
+    arguments: ["ALTER TABLE a ADD w int", "DROP INDEX by_v", "ALTER TABLE c DROP CONSTRAINT to_a"])
+  func reader(change: String) throws {
+    try migration.run("CREATE INDEX by_v ON a (v); ALTER TABLE c ADD CONSTRAINT to_a FOREIGN KEY (k) REFERENCES a")
+    try migration.run("BEGIN; \(change)")
+    #expect(try later.run("BEGIN; SELECT v FROM a") == "1")
+    let written = try start("UPDATE b SET v = 2; UPDATE a SET v = 2; COMMIT", in: later)
+    try migration.run("ALTER TABLE b ADD w int; COMMIT")
+    _ = try written()
+    #expect(try earlier.run("SELECT a.v, b.v FROM a, b") == "2 2")
+  }
+
+  @Test("does not queue behind a change that lets queries go on in PostgreSQL")
+  func weakerLock() throws {
+    try migration.run("BEGIN; CREATE INDEX ON a (v)")
+    try later.run("SET lock_timeout = '1s'; BEGIN; SELECT v FROM a; UPDATE b SET v = 2; COMMIT")
+    #expect(try earlier.run("SELECT v FROM b") == "2")
+  }
+
+  @Test("leaves the queue where the migration waits for it through another block")
+  func softDeadlock() throws {
+    try earlier.run("BEGIN; SELECT v FROM a")
+    try later.run("BEGIN; UPDATE c SET v = 2")
+    let altered = try start("BEGIN; ALTER TABLE a ADD w int; COMMIT", in: migration)
+    let queued = try start("UPDATE a SET v = 2; COMMIT", in: later)
+    try earlier.run("UPDATE c SET v = v + 10; COMMIT")
+    _ = try queued() + altered()
+    #expect(try earlier.run("SELECT a.v, c.v, count(w) FROM a, c GROUP BY 1, 2") == "2 12 0")
+  }
+}
