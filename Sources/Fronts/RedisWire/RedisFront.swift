@@ -68,6 +68,17 @@ package final class RedisFront: Sendable {
     }
   }
 
+  /// The tables of the numbered databases from before cluster version 14. One that a user has distributed stays as it is.
+  @Sendable package static func untaggedTables(in catalog: CatalogSnapshot) -> [TableDescriptor] {
+    guard catalog.clusterVersion >= ClusterVersion.hashTags else { return [] }
+    return (0..<RedisLimits.databaseCount).compactMap { database in
+      guard let relation = catalog.table(schema: KeyTable.schema(of: database), name: KeyTable.name),
+        !relation.primaryKey.hashesTags, relation.keyLayout.distributionColumn == nil
+      else { return nil }
+      return (try? KeyTable(relation, database: database, in: catalog))?.relation
+    }
+  }
+
   // MARK: Without a socket
 
   /// Runs commands on keys as a pipeline of the superuser, or as one `MULTI`. The caller runs on the node's first loop.

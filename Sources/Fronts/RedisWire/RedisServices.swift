@@ -1,3 +1,4 @@
+import Keys
 import Node
 import Operations
 import Runtime
@@ -10,6 +11,7 @@ import Values
 /// What all Redis clients of a node share.
 final class RedisServices: Sendable {
   let plane: any DataPlane
+  let likelyLeader: @Sendable (TabletDescriptor) -> NodeID?
   let runtime: Runtime
   let scheduler: Scheduler
   let circumstances: Circumstances
@@ -38,6 +40,7 @@ final class RedisServices: Sendable {
 
   init(on node: NodeCore, define: @escaping @Sendable (String) async throws -> Void) {
     (plane, runtime) = (node.gateway, node.runtime)
+    likelyLeader = node.gateway.likelyLeader
     scheduler = node.scheduler
     circumstances = Circumstances(clock: node.clock)
     databases = Databases(plane, runtime: runtime, define: define)

@@ -97,6 +97,12 @@ extension CatalogPlanner {
       var moved = relation
       (moved.storage, moved.partitionStorages) = (copy.storage, copy.partitionStorages)
       moved.tablespace = copy.tablespace
+      if copy.primaryKey.hashesTags {
+        moved.primaryKey.hashColumnCount = copy.primaryKey.hashColumnCount
+        moved.primaryKey.hashesTags = true
+        moved.keyLayout.distributionColumn = nil
+        moved.keyLayout.colocation = nil
+      }
       if !isForTransaction { moved.readableFrom = time }
       moved.isFrozen = false
       moved.version = max(relation.version, copy.version) + 1

@@ -90,6 +90,12 @@ extension LoadBalance {
         // A report uses all ranges of a group, and they stay spread all the same.
         tablet.kind = .range
         tablet.load.users = UserSample()
+      } else if let table = own.table.flatMap({ catalog.tables[$0] }), table.primaryKey.hashesTags,
+        own.bounds.hull != table.wholeRange
+      {
+        // So does a pipeline.
+        tablet.kind = .keys(table.id)
+        tablet.load.users = UserSample()
       }
       tablets.append(tablet)
     }

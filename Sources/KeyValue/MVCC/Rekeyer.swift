@@ -13,8 +13,10 @@ package struct Rekeyer: Sendable {
     var retyped: [Int]
     /// Columns whose values may name objects that have other ids now.
     var naming: [Int]
-    /// Whether one of these may be in the key or the tie, so that the rows change their order.
+    /// Whether the rows change their order: one of these may be in the key or the tie, or the hash is another one.
     var changesKeys: Bool
+    /// The source, where its copy hashes the same values in another way.
+    var rehashed: TableDescriptor?
     /// Of a unique index: the column that may hold a key of its table, and the copy of that table.
     var tie: (position: Int, table: TableDescriptor)?
   }
@@ -47,11 +49,14 @@ package struct Rekeyer: Sendable {
       let tie = new.indexedTable.flatMap(catalog.anyTable).flatMap { table in
         table.index(relation: new.id)?.layout(of: table).tiePosition.map { (position: $0, table: table) }
       }
+      let isRehashed = old.primaryKey.hashesTags != new.primaryKey.hashesTags
       for storage in old.storages {
         targets[storage] = Target(
           relation: new, storage: new.storage(like: storage.keyPrefix, of: old),
           codecs: (codecs.old.codec(of: storage), codecs.new), retyped: retyped, naming: naming,
-          changesKeys: !naming.isEmpty && (tie != nil || new.keyPositions.contains(where: naming.contains)), tie: tie)
+          changesKeys: isRehashed
+            || !naming.isEmpty && (tie != nil || new.keyPositions.contains(where: naming.contains)),
+          rehashed: isRehashed ? old : nil, tie: tie)
       }
     }
   }
@@ -83,13 +88,16 @@ package struct Rekeyer: Sendable {
       values = Row(nulls: target.relation.columns.count)
       var run = SortedRun()
       var (unsorted, unsortedBytes): ([(key: [UInt8], row: [UInt8])], Int) = ([], 0)
-      let isPlain = target.tie == nil && target.retyped.isEmpty && target.naming.isEmpty
+      let isPlain = target.tie == nil && target.retyped.isEmpty && target.naming.isEmpty && target.rehashed == nil
       while isValid, StorageID(startOf: entries.key) == storage, run.byteCount + unsortedBytes < bytesMax {
         if isPlain {
           guard entries.append(to: &run, under: &key, prefixCount: PrimaryKey.storageIDSize) else { break }
         } else {
           key.removeLast(key.count - PrimaryKey.storageIDSize)
           key += entries.key.dropFirst(PrimaryKey.storageIDSize)
+          if let source = target.rehashed {
+            key = try target.relation.documentKey(keyValues: try source.keyValues(of: entries.key))
+          }
           row.removeAll(keepingCapacity: true)
           row += entries.row
           try convert(&key, &row, for: target, scratch: &values)

@@ -25,6 +25,16 @@ package struct LoadBalance: Sendable {
       case shared(TableID)
       /// It has one range of hashes of a colocation group.
       case range
+      /// It is one of several that have the keys of this Redis database.
+      case keys(TableID)
+
+      /// Whether such tablets serve best with their leaders on different nodes.
+      fileprivate var isSpread: Bool {
+        switch self {
+        case .own, .shared: false
+        case .range, .keys: true
+        }
+      }
     }
 
     package var id: TabletID
@@ -67,6 +77,8 @@ package struct LoadBalance: Sendable {
   private static let idleCorePercent = 80
   /// A smaller part of an event loop is not worth a step.
   static let worthPercent = 5
+  /// The tablets of a Redis database spread once they take this part of a node's event loop.
+  package static let spreadPercent = 30
   /// Ties are looked for among so many tablets at a time, the busiest ones.
   static let comparedMax = 200
 
@@ -91,11 +103,11 @@ package struct LoadBalance: Sendable {
       ($1.load.busyPercent, $1.load.requestsPerSecond, $0.id) < ($0.load.busyPercent, $0.load.requestsPerSecond, $1.id)
     }
     if let relief = relief(among: busiest) { return relief }
-    let used = Array(busiest.filter { $0.kind != .range && $0.load.requestsPerSecond > 0 }.prefix(Self.comparedMax))
+    let used = Array(busiest.filter { !$0.kind.isSpread && $0.load.requestsPerSecond > 0 }.prefix(Self.comparedMax))
     let companies = JointUse(used.map(\.load.users)).companies.map { $0.map { used[$0] } }
     return companies.lazy.compactMap(gathering).first
       ?? companies.lazy.compactMap { stepTowardsWork(of: $0, among: companies) }.first
-      ?? busiest.lazy.compactMap(stepTowardsRegion).first
+      ?? busiest.lazy.compactMap(stepTowardsRegion).first ?? spreading(among: busiest)
   }
 
   // MARK: Overload
@@ -201,12 +213,42 @@ package struct LoadBalance: Sendable {
     return .transferLeadership(of: moved.map(\.id).sorted(), to: id)
   }
 
-  /// The range of a group follows its requests to another region. Within a region the ranges stay spread.
+  /// A tablet of a spread table follows its requests to another region. Within a region such tablets stay spread.
   private func stepTowardsRegion(of tablet: Tablet) -> Step? {
-    guard tablet.kind == .range, let origin = tablet.load.regionalOrigin,
+    guard tablet.kind.isSpread, let origin = tablet.load.regionalOrigin,
       let place = nodes[origin], nodes[tablet.leader]?.isInRegion(of: place) == false
     else { return nil }
     let heir = ([origin] + tablet.voters).first { mayLead($0, tablet) }
     return heir.map { .transferLeadership(of: [tablet.id], to: $0) }
+  }
+
+  // MARK: Redis databases
+
+  /// A node that is busy with several tablets of a database gives some to the node of its region that has the least of its load.
+  /// Each tablet that goes leaves the two nodes more even than they were, so none comes back.
+  private func spreading(among busiest: [Tablet]) -> Step? {
+    for first in busiest where first.load.busyPercent > 0 {
+      guard case .keys = first.kind, let source = nodes[first.leader] else { continue }
+      let all = busiest.filter { $0.kind == first.kind }
+      func load(of node: NodeID) -> Int { all.filter { $0.leader == node }.reduce(0) { $0 + $1.load.busyPercent } }
+      let heirs = first.voters.filter { nodes[$0]?.isInRegion(of: source) == true }
+      guard load(of: first.leader) >= Self.spreadPercent,
+        let heir = heirs.min(by: { (load(of: $0), $0) < (load(of: $1), $1) })
+      else { continue }
+      let share = heirs.reduce(0) { $0 + load(of: $1) } / heirs.count
+      var moved: [Tablet] = []
+      var gone = 0
+      for tablet in all where tablet.leader == first.leader && tablet.load.busyPercent > 0 {
+        let taken = load(of: heir) + gone
+        let after = taken + tablet.load.busyPercent
+        guard taken + after <= 2 * share, after + Self.worthPercent <= load(of: first.leader) - gone,
+          tablet.voters.contains(heir), !tablet.hasStandIn, mayLead(heir, tablet), fits(moved + [tablet], on: heir)
+        else { continue }
+        moved.append(tablet)
+        gone += tablet.load.busyPercent
+      }
+      if !moved.isEmpty { return .transferLeadership(of: moved.map(\.id).sorted(), to: heir) }
+    }
+    return nil
   }
 }

@@ -10,6 +10,8 @@ package struct BoundChoice: Sendable {
   private let relation: TableDescriptor
   /// Whether a whole value must not be in a bound.
   package let isStrict: Bool
+  /// Whether a bound may lie between rows with the same `HashTag`.
+  package var partsTags = false
 
   package init(for relation: TableDescriptor, in catalog: CatalogSnapshot) {
     self.relation = relation
@@ -18,6 +20,7 @@ package struct BoundChoice: Sendable {
 
   /// The shortest beginning of a row's key that is fair. Where that has a whole value: the key itself, or nil if that is forbidden.
   package func bound(before row: [UInt8], isFair: ([UInt8]) -> Bool) -> [UInt8]? {
+    if !partsTags, let tag = relation.primaryKey.tagRange(around: row) { return isFair(tag.lower) ? tag.lower : nil }
     let lengthMax = firstValue(of: row)?.lengthMax ?? row.count
     let lengths = stride(from: PrimaryKey.storageIDSize + 1, through: lengthMax, by: 1)
     if let length = lengths.first(where: { isFair(Array(row.prefix($0))) }) { return Array(row.prefix(length)) }
@@ -54,6 +57,7 @@ package struct BoundChoice: Sendable {
     var reader = KeyReader(key, offset: relation.primaryKey.headerSize)
     for part in relation.keyColumns(at: key) {
       let column = relation.columns[part.column]
+      reader.skipTagHashes(in: key, of: relation.primaryKey)
       guard let value = try? reader.read(type: column.type, descending: part.descending) else { return nil }
       if case .rowID? = column.defaultValue { continue }
       if column.isHidden, case .int2 = value { continue }

@@ -7,8 +7,8 @@ extension PrimaryKey {
   /// Bytes of the hash behind it, in a hash-sharded table.
   package static let hashSize = 2
 
-  /// Bytes of a document key before its first column.
-  package var headerSize: Int { hashColumnCount > 0 ? Self.storageIDSize + Self.hashSize : Self.storageIDSize }
+  /// Bytes of a document key before its first column, without the hashes of a `HashTag`.
+  package var headerSize: Int { Self.storageIDSize + (hashColumnCount > 0 && !hashesTags ? Self.hashSize : 0) }
 }
 
 extension StorageID {

@@ -105,7 +105,8 @@ extension ByteWriter {
 
   package mutating func write(_ key: PrimaryKey) {
     write(key.constraintName)
-    writeCount(key.hashColumnCount | (key.includes.isEmpty ? 0 : PrimaryKey.includesMark))
+    let marks = (key.includes.isEmpty ? 0 : PrimaryKey.includesMark) | (key.hashesTags ? PrimaryKey.tagsMark : 0)
+    writeCount(key.hashColumnCount | marks)
     writeArray(key.columns) { writer, column in
       writer.writeCount(column.column)
       writer.write(column.descending)
@@ -234,10 +235,11 @@ extension ByteReader {
   package mutating func readPrimaryKey() throws(CodingError) -> PrimaryKey {
     let (name, count): (String, Int) = (try readString(), try readNarrow())
     var key = PrimaryKey(
-      constraintName: name, hashColumnCount: count & ~PrimaryKey.includesMark,
+      constraintName: name, hashColumnCount: count & ~(PrimaryKey.includesMark | PrimaryKey.tagsMark),
       columns: try readArray(minimumSize: 2) { reader throws(CodingError) in
         KeyColumn(column: try reader.readNarrow(), descending: try reader.readBool())
       })
+    key.hashesTags = count & PrimaryKey.tagsMark != 0
     if count & PrimaryKey.includesMark != 0 {
       key.includes = try readArray { reader throws(CodingError) in try reader.readNarrow() }
     }
@@ -265,12 +267,13 @@ extension ColumnDescriptor {
 }
 
 extension PrimaryKey {
-  /// A bit of the stored count of hashed columns.
+  /// Bits of the stored count of hashed columns.
   fileprivate static let includesMark = 1 << 20
+  fileprivate static let tagsMark = 1 << 21
 
   /// Whether every key column is one of so many columns, and no more are hashed than there are.
   package func isConsistent(withColumnCount count: Int) -> Bool {
-    !columns.isEmpty && (0...columns.count).contains(hashColumnCount)
+    !columns.isEmpty && (0...columns.count).contains(hashColumnCount) && (!hashesTags || hashColumnCount > 0)
       && columns.allSatisfy { (0..<count).contains($0.column) }
   }
 }

@@ -134,6 +134,7 @@ extension TableDescriptor {
         values.append(.int2(number))
         continue
       }
+      reader.skipTagHashes(in: documentKey, of: primaryKey)
       values.append(try reader.read(type: columns[column.column].type, descending: column.descending))
     }
     guard reader.isAtEnd else { throw .malformed(what: "end of a document key") }

@@ -326,6 +326,8 @@ package struct PrimaryKey: Sendable {
   package var constraintName: String
   /// The columns whose 16-bit hash leads the key; empty for a range-sharded table. They are the first of `columns`.
   package var hashColumnCount: Int
+  /// Whether the last of these columns has the hashes of `HashTag` in place of that. From cluster version 14 on.
+  package var hashesTags = false
   package var columns: [KeyColumn] {
     didSet { positions = columns.map(\.column) }
   }

@@ -290,14 +290,14 @@ package final class ApusNode: Sendable {
         "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
         "secure": "\(files != nil)", "loops": "\(loops)", "open_files_max": "\(FileDescriptors.limit)",
       ])
-    let conversion = limits.convertGroups(on: node.gateway, runtime: node.runtime, scheduler: node.scheduler) {
-      table, failure in
-      guard let failure else {
-        return logger.notice("a table has moved into its colocation group", metadata: ["table": "\(table.name)"])
-      }
+    let conversion = limits.convertTables(
+      on: node.gateway, runtime: node.runtime, scheduler: node.scheduler, untagged: RedisFront.untaggedTables
+    ) { table, failure in
+      let goal = table.colocationKey == nil ? "to the hashes of its tags" : "into its colocation group"
+      let name = table.colocationKey == nil ? "\(table.schema).\(table.name)" : table.name
+      guard let failure else { return logger.notice("a table has moved \(goal)", metadata: ["table": "\(name)"]) }
       logger.warning(
-        "a table could not move into its colocation group yet",
-        metadata: ["table": "\(table.name)", "reason": "\(failure.message)"])
+        "a table could not move \(goal) yet", metadata: ["table": "\(name)", "reason": "\(failure.message)"])
     }
     return ApusNode(
       standby: standby, traces: traces,

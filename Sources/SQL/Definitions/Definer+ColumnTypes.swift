@@ -36,6 +36,7 @@ extension Definer {
       conversions.contains(where: { $0.position == position && $0.isFarReaching }),
       let placement = RowPlacement(of: table, in: changes.catalog)
     {
+      if case .prefix = placement { throw .unsupported("another type for the column whose prefixes place the rows") }
       // The rows stay in their regions while the column that places them gets its new values.
       let regional = RegionalDefiner(definer: self)
       try await regional.place(table.id, as: .writer(placement.tablespaces), changes)

@@ -30,6 +30,7 @@ extension Definer {
         at: constraint.location
       ).including(constraint.keyIncludes, of: table.columns, in: changes.catalog)
     }
+    try await RegionalDefiner(definer: self).settle(around: table.id, changes)
   }
 
   // MARK: - DROP CONSTRAINT
@@ -85,7 +86,8 @@ extension Definer {
       try await requireNoPendingChecks(of: key.name, in: user, changes)
     }
     var columns = table.columns
-    let key = try key(&columns)
+    let plain = try key(&columns)
+    let key = try HashTagOption(sharded.options).key(plain, of: columns, in: catalog)
     // Indexes lead to rows by their keys: they are made again.
     let indexes = table.indexes.map { RebuiltIndex($0, in: catalog) }
     // First of all: from here on others wait, and the new columns are made from those that the table has.

@@ -59,7 +59,9 @@ extension Definer {
     }
     let evaluation = executor.evaluation
     try await changes.inTransaction { changes throws(SQLError) in
-      if let move = TableMove(of: table, to: tablespace, changes) { return try await move.run(sharding) }
+      if table.keyLayout.distributionColumn != nil, let move = TableMove(of: table, to: tablespace, changes) {
+        return try await move.run(sharding)
+      }
       let elsewhere = table.indexes.filter { changes.catalog.tables[$0.relation]?.tablespace != table.tablespace }
       let copy = table.emptyCopy(in: tablespace, sharding, changes.catalog)
       try await TableRewrite(

@@ -18,6 +18,9 @@ extension Definer {
     if case .placement(let options, let isReset) = trait {
       return try await RegionalDefiner(definer: self).place(object, by: options, isReset: isReset, changes)
     }
+    if case .hashTags(let options, let isReset) = trait {
+      return try await HashTagOption(options).apply(to: object, isReset: isReset, changes)
+    }
     try await holdRows(of: object, changes)
     try await changes.redefine(object.id) { object throws(SQLError) in
       switch trait {
@@ -27,7 +30,7 @@ extension Definer {
       case .replicaIndex(let name):
         object.traits.replicaIdentity = .index(try replicaIndex(name, of: catalog.presented(object)))
       case .expiry(let options, let isReset): try applyExpiry(options, isReset: isReset, to: &object)
-      case .placement: break
+      case .placement, .hashTags: break
       case .viewOptions(let options, let isReset): try apply(options, isReset: isReset, to: &object)
       }
     }

@@ -82,6 +82,7 @@ struct TableBuilder {
       (columns, primaryKey) = (table.columns, table.primaryKey)
     }
     primaryKey = try primaryKey.including(keyIncludes, of: columns, in: context.catalog)
+    primaryKey = try HashTagOption(syntax.options).key(primaryKey, of: columns, in: context.catalog)
     if partitioning != nil, self.syntax.split != nil {
       throw .unsupported("SPLIT for a partitioned table", at: syntax.relation.location)
     }
@@ -289,6 +290,7 @@ struct TableBuilder {
             detail: "Valid values are between \"10\" and \"100\".")
         }
       case let name where name.hasPrefix("autovacuum_") || TreeReader.storageOptions.contains(name): break
+      case HashTag.parameter: break
       case "oids" where (try? StatementBinder.isOn(option)) == false: break
       default:
         throw SQLError(.invalidParameterValue, "unrecognized parameter \"\(option.name)\"")

@@ -40,6 +40,8 @@ package enum TraitSyntax: Sendable {
   case expiry([OptionSyntax], isReset: Bool)
   /// Options of a table, of which one is the rule of a regional table.
   case placement([OptionSyntax], isReset: Bool)
+  /// Options of a table, of which one is about the tags of its keys.
+  case hashTags([OptionSyntax], isReset: Bool)
 }
 
 extension TreeReader {
@@ -97,6 +99,7 @@ extension TreeReader {
       let options = options(command["def"]?["List"]?.list("items") ?? [])
       let isReset = command.string("subtype") == "AT_ResetRelOptions"
       if options.contains(where: { $0.name == RowPlacement.parameter }) { return .placement(options, isReset: isReset) }
+      if options.contains(where: { $0.name == HashTag.parameter }) { return .hashTags(options, isReset: isReset) }
       if options.contains(where: \.isOfExpiry) { return .expiry(options, isReset: isReset) }
       guard options.contains(where: { $0.name.hasPrefix("security_") || $0.name == "check_option" }) else { return nil }
       return .viewOptions(options, isReset: isReset)

@@ -63,8 +63,11 @@ package struct DumpedSharding {
 
   private var statements: [String] {
     let name = Deparser.quoted(table.name)
-    if let placement = RowPlacement(of: table, in: catalog) { return [placement.statement(for: name) + ";"] }
     var all: [String] = []
+    if let placement = RowPlacement(of: table, in: catalog) {
+      all.append(placement.statement(for: name) + ";")
+      guard table.primaryKey.hashesTags else { return all }
+    }
     if catalog.tablespaces[table.tablespace]?.name == TablespaceDescriptor.referenceName {
       all.append("SELECT create_reference_table(\(Deparser.literal(name)));")
     }
@@ -87,9 +90,10 @@ package struct DumpedSharding {
         let shown = key.column.map { Deparser.quoted(index.table.columns[$0].name) } ?? "expr"
         return shown + (place < index.hashColumnCount ? " HASH" : key.isDescending ? " DESC" : "")
       }.joined(separator: ", ")
+      let options = relation.primaryKey.hashesTags ? " WITH (\(HashTag.parameter))" : ""
       all.append(
         isKey
-          ? "CREATE TABLE \(name) (PRIMARY KEY (\(keys)))\(split);"
+          ? "CREATE TABLE \(name) (PRIMARY KEY (\(keys)))\(options)\(split);"
           : "CREATE INDEX \(Deparser.quoted(index.name)) ON \(name) (\(keys))\(split);")
     }
     return all

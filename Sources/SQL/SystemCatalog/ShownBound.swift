@@ -11,8 +11,9 @@ struct ShownBound {
   func callAsFunction(_ key: [UInt8]) -> Datum {
     guard key.count > PrimaryKey.storageIDSize, relation.holds(key) else { return .null }
     let header = relation.primaryKey.headerSize
-    if header > PrimaryKey.storageIDSize {
-      let hash = key[PrimaryKey.storageIDSize..<min(header, key.count)]
+    if relation.isHashSharded {
+      let hash = key.dropFirst(relation.primaryKey.tagOffset ?? PrimaryKey.storageIDSize).prefix(PrimaryKey.hashSize)
+      if hash.isEmpty { return .null }
       return .text("hash 0x" + hash.map { $0 < 16 ? "0\(String($0, radix: 16))" : String($0, radix: 16) }.joined())
     }
     var offset = header

@@ -267,7 +267,9 @@ package final class SimulatedCluster {
         let front = RedisFront(on: core) { _ = try await core.run($0, timeout: "10s") }
         front.acceptBatches(besides: LeaderProgram.decoder)
         core.serveIndexShares()
-        _ = NodeCore.sessionLimits.convertGroups(on: core.gateway, runtime: runtime, scheduler: core.scheduler) {
+        _ = NodeCore.sessionLimits.convertTables(
+          on: core.gateway, runtime: runtime, scheduler: core.scheduler, untagged: RedisFront.untaggedTables
+        ) {
           guard let failure = $1, failure.state.code.hasPrefix("XX") else { return }
           registry.failed(node, "cannot convert \($0.name): \(failure.message)")
         }

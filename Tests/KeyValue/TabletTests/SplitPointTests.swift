@@ -3,6 +3,7 @@ import Schema
 import Storage
 import Tablet
 import Testing
+import Values
 
 @Suite("Where a tablet is cut")
 struct SplitPointTests {
@@ -28,6 +29,30 @@ struct SplitPointTests {
     let point = SplitPoint(store: try Self.store([(1, 300), (2, 200), (3, 100)]), bounds: .everything)
     #expect(try point.key(ifAtLeast: 1_000) == [0, 0, 0, 2])
     #expect(try point.key(ifAtLeast: 1_000_000) == nil)
+  }
+
+  @Test("beside a hash tag, unless that fills the tablet", arguments: [(600, false), (9_000, true)])
+  func tags(taggedCount: Int, isParted: Bool) throws {
+    var table = TableDescriptor(
+      id: TableID(20_000), schema: "kv0", name: "data", version: 1,
+      columns: [ColumnDescriptor(id: 1, name: "key", type: .bytea, isNotNull: true, defaultValue: nil)],
+      primaryKey: PrimaryKey(
+        constraintName: "key", hashColumnCount: 1, columns: [KeyColumn(column: 0, descending: false)]),
+      checks: [], storage: StorageID(table: 20_000), sequences: [])
+    table.primaryKey.hashesTags = true
+    let store = try MemoryStorageEngine().openStore(at: "/s", options: StoreOptions())
+    let names = (0..<taggedCount).map { "{queue}\($0)" } + (0..<400).map { "key\($0)" }
+    let keys = try names.map { try table.documentKey(keyValues: [.bytes(Array($0.utf8))]) }
+    var batch = WriteBatch()
+    for key in keys {
+      let versioned = VersionedKey.encode(document: key, time: HybridTime(rawValue: 5), writeID: 0)
+      batch.put(.regular, key: versioned, value: [UInt8](repeating: 1, count: 100))
+    }
+    try store.write(batch, frontier: Frontier(index: 1, term: 1, hybridTime: HybridTime(rawValue: 5)))
+    try store.flush()
+    let catalog = CatalogSnapshot(version: 1, tables: [table.id: table], tablets: [:], nodes: [:], clusterVersion: 14)
+    let cut = try #require(try SplitPoint(store: store, bounds: table.wholeRange, catalog: catalog).key(ifAtLeast: 0))
+    #expect(Set(keys.prefix(taggedCount).map { KeyRange.isLess($0, cut) }).count == (isParted ? 2 : 1))
   }
 
   @Test("in a colocation group between two hashes, then between two members, then within one")

@@ -133,3 +133,26 @@ struct LoadBalanceTests {
     #expect(balance.nextStep == .transferLeadership(of: Self.tablets(0, 1, 3), to: NodeID(2)))
   }
 }
+
+extension LoadBalanceTests {
+  /// One node leads six tablets of a Redis database, each of which takes so much of its loop.
+  private static func leaders(atPercent percent: Int) -> [NodeID] {
+    var leaders = [NodeID](repeating: ids[0], count: 6)
+    for _ in 0..<10 {
+      var balance = balance(leaders.map { ($0, percent) })
+      for place in balance.tablets.indices {
+        balance.tablets[place].kind = .keys(TableID(7))
+        balance.tablets[place].voters = Array(ids.prefix(3))
+      }
+      guard case .transferLeadership(let tablets, let node)? = balance.nextStep else { return leaders }
+      for tablet in tablets { leaders[Int(tablet.rawValue)] = node }
+    }
+    return []
+  }
+
+  @Test("The leaders of a Redis database spread once it is busy")
+  func redisDatabase() {
+    #expect(Self.leaders(atPercent: 4) == [NodeID](repeating: Self.ids[0], count: 6))
+    #expect(Self.leaders(atPercent: 12).sorted() == Self.ids.prefix(3).flatMap { [$0, $0] })
+  }
+}

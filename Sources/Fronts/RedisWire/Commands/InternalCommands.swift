@@ -16,7 +16,8 @@ enum InternalCommands {
   static let index = Command.write("*index", 2, extendIndex)
 
   static func command(named name: Bytes) -> Command? {
-    [watch, unchanged, expire, expireFields, purge, index, Receipt.confirm, Receipt.redeliver].first {
+    [watch, unchanged, expire, expireFields, purge, index, KeyCommands.gather, Receipt.confirm, Receipt.redeliver].first
+    {
       $0.name.utf8.elementsEqual(name)
     }
   }

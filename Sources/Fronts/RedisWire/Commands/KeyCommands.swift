@@ -66,11 +66,23 @@ enum KeyCommands {
     return .integer(1)
   }
 
-  /// Gives a value to another key of its database. The rows of a large one stay where they are.
+  /// For the sweeper, which names a key: copies its members to its own name, if they lie in another partition.
+  static let gather = Command.write("*gather", 2) { args, space in
+    let head = try space.head(try args.next())
+    if head.exists, head.table.partition(of: head.keyOfMembers) != head.table.partition(of: head.key) {
+      try copy(head, to: head, in: space)
+    }
+    return .array([.integer(0)])
+  }
+
+  /// Gives a value to another key of its database. The rows of a large one stay where they are, if that is in the key's partition.
   private static func hand(_ source: Head, to old: Head, in space: Keyspace) throws {
     // Removing the source deletes the chunks of a shorter string.
     let copiedMax = source.kind == .string ? StoredString.deletedBytesMax : Origin.copiedMembersMax
-    guard source.size > copiedMax, source.table.spreadsKeys else { return try copy(source, to: old, in: space) }
+    let table = source.table
+    guard source.size > copiedMax, table.spreadsKeys,
+      table.partition(of: source.keyOfMembers) == table.partition(of: old.key)
+    else { return try copy(source, to: old, in: space) }
     var target = replacing(old, like: source, in: space)
     target.formerKey = source.keyOfMembers
     target.generation = source.generation

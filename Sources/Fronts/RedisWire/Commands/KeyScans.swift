@@ -1,10 +1,9 @@
 import Keys
 import Values
 
-/// The options of `SCAN` and its kin. A cursor is the 16-bit hash at which the next page begins, so it is valid on every node.
+/// The options of `SCAN` and its kin. A cursor says at which hash the next page begins, so it is valid on every node.
 struct ScanOptions {
-  /// Nil for a cursor that no page has returned.
-  let cursor: UInt16?
+  let cursor: UInt64
   private(set) var count = 10
   private(set) var type: String?
   /// The values of fields, or the scores of members.
@@ -13,7 +12,7 @@ struct ScanOptions {
 
   init(cursor text: Bytes) throws {
     guard let number = UInt64(text.text) else { throw CommandError("invalid cursor") }
-    cursor = UInt16(exactly: number)
+    cursor = number
   }
 
   /// - Parameter kind: of the collection; nil for the keys.
@@ -89,11 +88,12 @@ enum KeyScans {
 
   /// Hands each key that has rows to `take`, with the first of them. The key need not exist.
   private static func walk<State>(
-    from bucket: UInt16 = 0, expecting: Int = .max, in space: Keyspace, _ initial: State,
+    from position: Int = 0, expecting: Int = .max, in space: Keyspace, _ initial: State,
     _ take: (inout State, Head, Row) throws -> Bool
   ) throws -> State {
     let table = try space.table()
-    let query = PageQuery(table: table, range: table.range(fromBucket: bucket), withValues: false, limit: expecting)
+    let range = try table.positions.range(of: min(position, table.positions.end)..<table.positions.end)
+    let query = PageQuery(table: table, range: range, withValues: false, limit: expecting)
     return try space.steps.walk(query, skipsMembers: true, (own: initial, key: Bytes?.none)) { state, row in
       let key = row.bytes(.key)
       guard exchange(&state.key, with: key) != key else { return true }
@@ -106,12 +106,12 @@ enum KeyScans {
   private static func scan(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     var options = try ScanOptions(cursor: try args.next())
     try options.read(&args, of: nil)
-    let start = ScanOptions.Progress()
-    guard let cursor = options.cursor else { return start.reply }
-    return try walk(from: cursor, expecting: min(options.count, 1 << 20) + 32, in: space, start) { page, head, row in
-      guard page.admits(bucket: try head.table.bucket(of: row), count: options.count, isDead: !head.exists) else {
-        return false
-      }
+    let positions = try space.table().positions
+    let start = positions.position(ofCursor: options.cursor)
+    let expected = min(options.count, 1 << 20) + 32
+    return try walk(from: start, expecting: expected, in: space, ScanOptions.Progress()) { page, head, row in
+      let cursor = positions.cursor(at: try head.table.position(of: row))
+      guard page.admits(bucket: cursor, count: options.count, isDead: !head.exists) else { return false }
       guard head.exists, options.matches(head.key), options.type ?? head.kind.name == head.kind.name else {
         return true
       }
@@ -132,11 +132,20 @@ enum KeyScans {
     return .array(found)
   }
 
-  /// One of the keys behind a random hash. Taking the first would favour those behind wide gaps.
+  /// One of the keys behind a random position. Taking the first would favour those behind wide gaps.
   private static func randomKey(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let windowCount = 32
+    // All keys may have one tag. So it looks for the next tag, and draws again among its positions.
+    var tag: Int?
+    for start in [space.random() % (try space.table().positions.end), 0] where tag == nil {
+      tag = try walk(from: start, expecting: 1, in: space, tag) { tag, head, row in
+        tag = try head.table.position(of: row) / KeyPositions.tagWidth
+        return false
+      }
+    }
     var keys: Set<Bytes> = []
-    for start in [UInt16(truncatingIfNeeded: space.random()), 0] where keys.count < windowCount {
+    let drawn = (tag ?? 0) * KeyPositions.tagWidth + space.random() % KeyPositions.tagWidth
+    for start in [drawn, 0] where keys.count < windowCount {
       keys = try walk(from: start, expecting: 2 * windowCount, in: space, keys) { keys, head, _ in
         if head.exists { keys.insert(head.key) }
         return keys.count < windowCount

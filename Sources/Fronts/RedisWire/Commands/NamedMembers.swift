@@ -69,7 +69,7 @@ struct NamedMembers {
       for member in try all() { add(member, to: &start) }
       return start.reply
     }
-    guard let cursor = options.cursor else { return start.reply }
+    guard let cursor = UInt16(exactly: options.cursor) else { return start.reply }
     let expected = min(options.count, head.size) + head.size >> 15 + 8
     return try space.walk(Self.named(from: cursor), of: head, expecting: expected, start) { page, member in
       let isAlive = try space.isAlive(member, in: head)

@@ -7,6 +7,10 @@ final class BatchRun {
   private typealias Declined = TabletRows.Declined
 
   let space: Keyspace
+  /// Far more than it takes until the commit has its time. As a rule that is in this turn of the loop.
+  var commitMilliseconds = 1_000
+  /// Whether a read that has to wait stops the batch, which the node then runs again. Tablets often wait a moment for a common time.
+  var waitsAsWhole = false
   private let rows: TabletRows
   private let services: RedisServices
   private var effects = Effects()
@@ -28,7 +32,7 @@ final class BatchRun {
   /// - Returns: an `Outcome` for each job.
   func run(_ batch: LeaderBatch, write: () throws(SQLError) -> Void) throws(SQLError) -> [Row] {
     defer { services.counters.addRead(rows: rows.rowCount, bytes: rows.byteCount) }
-    var outcomes = batch.jobs.map(outcome)
+    var outcomes = try batch.jobs.map(outcome)
     try write()
     if rows.locks, let first = outcomes.firstIndex(where: { !$0.messages.isEmpty }) {
       outcomes[first].turn = services.order.open()
@@ -42,7 +46,7 @@ final class BatchRun {
   }
 
   /// A job ends before its first request that cannot run here and now.
-  private func outcome(of requests: ArraySlice<Request>) -> Outcome {
+  private func outcome(of requests: ArraySlice<Request>) throws(SQLError) -> Outcome {
     var outcome = Outcome()
     effects = Effects()
     audiences = requests.first?.audiences ?? []
@@ -62,6 +66,7 @@ final class BatchRun {
         outcome.replies.append(reply)
         outcome.tally = effects.tally
       } catch {
+        if waitsAsWhole, let stop = error as? SQLError { throw stop }
         space.buffer.rollBack(to: mark)
         effects.messages.removeSubrange(messageCount...)
         effects.sightings.removeSubrange(sightingCount...)
@@ -92,8 +97,7 @@ final class BatchRun {
         // What the batch has written itself is read at no cost, and the log's entry holds the replies.
         try rows.spend(rows: 0, bytes: own.byteCount / 2)
       }
-      // The batch gets its commit time in this turn of the loop.
-      if !space.buffer.changes.isEmpty { try space.stampHeads(expiringBefore: space.now + 1_000) }
+      if !space.buffer.changes.isEmpty { try space.stampHeads(expiringBefore: space.now + commitMilliseconds) }
       try rows.stepEnded(changedBytes: space.buffer.byteCount)
       if let reply = replies.add(own) { return reply }
     }

@@ -35,23 +35,23 @@ final class Censuses: Sendable {
     var census = kept.census
     let requestsMax = 2 * table.tablets.parts(of: kept.range).count + census.total.headCount / 2_000
     // A count with a later snapshot may have ended first. After an error the count reads all rows, and reports its own.
-    census.changed = try? await hashes(
-      in: kept.range, changed: min(time, kept.time)...max(time, kept.time), requestsMax)
+    census.changed = try? await positions(
+      in: table, changed: min(time, kept.time)...max(time, kept.time), requestsMax)
     return census
   }
 
   /// Nil where the history is gone, or takes more requests.
-  private func hashes(in range: KeyRange, changed times: ClosedRange<HybridTime>, _ requestsMax: Int) async throws
+  private func positions(in table: KeyTable, changed times: ClosedRange<HybridTime>, _ requestsMax: Int) async throws
     -> Set<Int>?
   {
-    var rest = [range]
-    var hashes: Set<Int> = []
+    var rest = [table.relation.wholeRange]
+    var positions: Set<Int> = []
     for _ in 0..<requestsMax where !rest.isEmpty {
       let batch = try await gateway.export(firstOf: &rest, since: times.lowerBound, at: times.upperBound)
       if batch.isWhole { return nil }
       var entries = VersionRun.Entries(of: batch.bytes)
-      while try entries.next() { hashes.insert(KeyTable.bucket(at: entries.key)) }
+      while try entries.next() { positions.insert(table.positions.position(at: entries.key)) }
     }
-    return rest.isEmpty ? hashes : nil
+    return rest.isEmpty ? positions : nil
   }
 }

@@ -7,7 +7,7 @@ import SessionState
 import Traces
 import Values
 
-/// Decides how the requests of one loop's clients run: in a batch at one tablet's leader, or in a transaction.
+/// Decides how the requests of one loop's clients run: in a batch at their leaders, or in a transaction of their own.
 /// It repeats what has surely not happened, and nothing else.
 final class Dispatcher: Sendable {
   /// Some first requests, which are committed together.
@@ -18,6 +18,8 @@ final class Dispatcher: Sendable {
     var hasReadersScript = false
     /// Nil for a transaction.
     var place: Place?
+    /// Whether the requests are for further tablets than that of the place.
+    var isSpread = false
     var keyCount = 0
     var byteCount = 0
   }
@@ -29,6 +31,7 @@ final class Dispatcher: Sendable {
 
   let loop: any Loop
   private let services: RedisServices
+  private let sender: BatchSender
   private let lanes: Lanes
 
   /// So often a leader may lack something for a request. A transaction gets it in the end, and is slower.
@@ -36,7 +39,10 @@ final class Dispatcher: Sendable {
   private static var retryNanoseconds: UInt64 { 30_000_000_000 }
 
   init(_ services: RedisServices, on loop: any Loop) {
-    (self.services, self.loop, lanes) = (services, loop, Lanes(services, on: loop))
+    self.services = services
+    self.loop = loop
+    sender = BatchSender(services, on: loop)
+    lanes = Lanes(services, sender, on: loop)
   }
 
   /// As `run`, once the loop has time for a client's requests. A full queue refuses them all.
@@ -95,7 +101,8 @@ final class Dispatcher: Sendable {
         // Waiting for a key takes its lock, which a standby refuses.
         if stop == .busy, services.plane.catalog.isStandby { stop = .needsTransaction }
         if stop == .busy, round.hasReadersScript || !caller.mayWaitInBatch { stop = .needsTransaction }
-        if stop == .needsTransaction { (round.count, round.place) = (1, nil) }
+        if stop == .needsTransaction { round = Round(count: 1) }
+        if round.isSpread, stop == .busy || round.writes && !caller.mayWaitInBatch { round.place = nil }
         count = round.count
         let outcome = try await run(
           requests.prefix(count), round, as: caller, number: number, waits: stop == .busy, rank: rank)
@@ -165,7 +172,7 @@ final class Dispatcher: Sendable {
       try Task.checkCancellation()
       let task = Task(executorPreference: loop) { [self] in
         try await AdmissionPass.$current.withValue(pass) {
-          if let place = round.place { return try await lanes.run(alone: requests, place.table, as: caller) }
+          if let place = round.place { return try await sender.run(alone: requests, place.table, as: caller) }
           return try await TransactionRun.run(requests, as: caller, services, on: loop)
         }
       }
@@ -174,6 +181,16 @@ final class Dispatcher: Sendable {
         guard task.isCancelled, (error as? SQLError)?.state != .statementCompletionUnknown else { throw error }
         throw caller.running?.end(number)?.error ?? error
       }
+    }
+    if round.isSpread {
+      let job = Lanes.Job(requests: requests, keyCount: round.keyCount, byteCount: round.byteCount, rank: rank)
+      let tablespace = place.table.tablespace(of: requests.first?.firstKey ?? [])
+      let purpose = Lanes.Purpose.spread(writes: round.writes, tablespace: tablespace)
+      let outcome = try await lanes.run(job, for: purpose, place.table, in: place.tablet)
+      if !outcome.replies.isEmpty { return outcome }
+      // In a transaction of their own, they wait for their locks without other clients.
+      services.counters.add(.reruns)
+      return try await run(requests, Round(count: round.count), as: caller, number: number, waits: waits, rank: rank)
     }
     // Both this node and the leader keep a script, so it outlives either.
     for request in requests where request.hasScript {
@@ -201,8 +218,8 @@ final class Dispatcher: Sendable {
     return try await lanes.run(job, for: purpose, place.table, in: place.tablet)
   }
 
-  /// The longest run of requests for one tablet. A pipeline that keeps changing tablets is one transaction instead: its requests
-  /// must take effect in order, so the tablets' batches could not run side by side.
+  /// The longest run of requests for one tablet. A pipeline that keeps changing tablets is one round instead: a spread one, or else a
+  /// transaction of its own.
   /// - Returns: nil where the first request has to wait for its table.
   private func round(
     of requests: ArraySlice<Request>, as caller: Caller, checked: (table: KeyTable, privileges: Privileges)? = nil
@@ -247,7 +264,20 @@ final class Dispatcher: Sendable {
       run.place = place
     }
     if run.count == 0 { return Round(count: 1) }
-    return run.count >= 4 || all.count - run.count <= 2 ? run : all
+    if run.count >= 4 || all.count - run.count <= 2 { return run }
+    all.isSpread = hasVersion14 && run.place.map { maySpread(requests.prefix(all.count), in: $0.table) } == true
+    if all.isSpread { all.place = run.place }
+    return all
+  }
+
+  /// Only a transaction of their own keeps the order of their messages. And other clients must not wait for a far region with them.
+  private func maySpread(_ requests: ArraySlice<Request>, in table: KeyTable) -> Bool {
+    let tablespace = table.tablespace(of: requests.first?.firstKey ?? [])
+    return requests.allSatisfy { request in
+      request.calls[0].database == table.database && !request.calls.contains(where: \.publishes)
+        && (table.keyEvents == nil || !request.writes)
+        && (!table.relation.isRegional || table.tablespace(of: request.firstKey ?? []) == tablespace)
+    }
   }
 
   /// Nil where the request has keys of several tablets, or none by which to choose one.

@@ -14,6 +14,12 @@ package struct KeyTally: Equatable, Sendable {
 
   mutating func count(replacing head: Head) { if head.versionAfterExpiry != nil { expired += 1 } }
 
+  mutating func add(_ other: KeyTally) {
+    hits += other.hits
+    misses += other.misses
+    expired += other.expired
+  }
+
   /// Only reads have hits and misses, and one for each key, however often they look at it.
   mutating func add(_ other: KeyTally, of call: Call) {
     expired += other.expired

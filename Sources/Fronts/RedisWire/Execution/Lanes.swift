@@ -1,5 +1,4 @@
 import DequeModule
-import KeyValueLayer
 import Keys
 import Operations
 import Runtime
@@ -21,8 +20,15 @@ final class Lanes: @unchecked Sendable {
     case writes
     /// It waits for the locks of all its keys. Requests for one busy key share it.
     case writesAfterWaiting(for: Bytes)
+    /// Each job has requests for several tablets of one tablespace. Such jobs share a lane, whatever tablet they name.
+    case spread(writes: Bool, tablespace: TableID)
 
     var waits: Bool { if case .writesAfterWaiting = self { true } else { false } }
+    var isSpread: Bool { if case .spread = self { true } else { false } }
+
+    /// A second batch keeps the leader busy while the first is replicated. More would only make each smaller. A spread one costs
+    /// something in each tablet, and keeps its locks until its commit.
+    fileprivate var sendersMax: Int { isSpread ? 1 : 2 }
   }
 
   struct Job {
@@ -62,22 +68,25 @@ final class Lanes: @unchecked Sendable {
 
   private let services: RedisServices
   private let loop: any Loop
+  private let sender: BatchSender
   private var lanes: [Name: Lane] = [:]
   private var waitingLaneCount = 0
   /// The first keys of scripts that have met a lock, and until when their like wait from the start. That spares them a second run.
   private var contended: [Bytes: UInt64] = [:]
-  private var plans: [Int: ReadBatchPlan] = [:]
-
-  /// A second batch keeps the leader busy while the first is replicated. More would only make each smaller.
-  private static var sendersMax: Int { 2 }
 
   /// A lane whose batches leave more often keeps up with its clients, however many they are.
   private static var slowNanoseconds: UInt64 { 100_000_000 }
 
-  init(_ services: RedisServices, on loop: any Loop) { (self.services, self.loop) = (services, loop) }
+  init(_ services: RedisServices, _ sender: BatchSender, on loop: any Loop) {
+    self.services = services
+    self.sender = sender
+    self.loop = loop
+  }
 
   private func name(_ purpose: Purpose, _ table: KeyTable, _ tablet: TabletID) -> Name {
-    Name(tablet: tablet, table: table.relation.id, version: table.relation.version, purpose: purpose)
+    Name(
+      tablet: purpose.isSpread ? .catalog : tablet, table: table.relation.id, version: table.relation.version,
+      purpose: purpose)
   }
 
   /// Whether other requests wait for this key.
@@ -107,7 +116,7 @@ final class Lanes: @unchecked Sendable {
     }
     return try await withUnsafeContinuation { done in
       lane.waiting.append((job, done))
-      guard !lane.isSenderStarting, lane.senderCount < Self.sendersMax else { return }
+      guard !lane.isSenderStarting, lane.senderCount < purpose.sendersMax else { return }
       (lane.senderCount, lane.isSenderStarting) = (lane.senderCount + 1, true)
       // The task starts behind the other clients that this turn of the loop has woken.
       loop.spawn {
@@ -159,68 +168,11 @@ final class Lanes: @unchecked Sendable {
   }
 
   private func send(_ batch: LeaderBatch, _ table: KeyTable, _ name: Name) async throws -> [Outcome] {
-    services.counters.add(.batches)
-    guard name.purpose == .reads else {
-      let write = try write(batch, table, waits: name.purpose.waits)
-      return try outcomes(in: try await services.plane.run(write, deadline: nil)?.returned, of: batch, table)
+    switch name.purpose {
+    case .reads: try await sender.read(batch, table, at: name.tablet)
+    case .writes, .writesAfterWaiting: try await sender.write(batch, table, waits: name.purpose.waits)
+    case .spread(writes: false, _): try await sender.read(spread: batch, table)
+    case .spread(writes: true, _): try await sender.write(spread: batch, table)
     }
-    var answer = services.plane.run(plan(for: table).read(batch, in: name.tablet), deadline: nil)
-    if case .waits(let later) = answer { answer = try await later() }
-    guard case .rows(let rows) = answer else { return try outcomes(in: nil, of: batch, table) }
-    return try outcomes(in: rows, of: batch, table)
-  }
-
-  /// Runs a blocking pop as a batch in a transaction of its own. Its caller can cancel that while it waits for a lock or a leader.
-  func run(alone requests: ArraySlice<Request>, _ table: KeyTable, as caller: Caller) async throws -> Outcome {
-    services.counters.add(.batches)
-    let batch = LeaderBatch(jobs: [requests])
-    let transaction = services.plane.begin(caller.options)
-    var turn: MessageOrder.Turn?
-    do {
-      let result = try await transaction.run(try write(batch, table, waits: true), deadline: nil)
-      let outcome = try outcomes(in: result?.returned, of: batch, table)[0]
-      turn = outcome.turn
-      if outcome.replies.allSatisfy(\.isBlocked), outcome.messages.isEmpty {
-        await transaction.rollback()
-      } else {
-        try await transaction.commitUnlessCancelled(on: loop)
-      }
-      return await services.order.publish([outcome], in: [table], on: loop)[0]
-    } catch {
-      if let turn { services.order.abandon(turn) }
-      await transaction.rollback()
-      throw error
-    }
-  }
-
-  private func write(_ batch: LeaderBatch, _ table: KeyTable, waits: Bool) throws -> LeaderWrite {
-    var write = LeaderWrite(holding: try heldKeys(of: batch, table, waits: waits), in: table)
-    write.program = WriteBatchProgram(target: BatchTarget(table), batch: batch, services: services)
-    return write
-  }
-
-  /// - Parameter rows: nil where the leader has declined.
-  private func outcomes(in rows: [Row]?, of batch: LeaderBatch, _ table: KeyTable) throws -> [Outcome] {
-    guard let rows else { return batch.jobs.map { _ in Outcome(stop: .needsTransaction) } }
-    guard rows.count == batch.jobs.count else { throw Outcome.malformed }
-    return try rows.map { try Outcome($0, database: table.database) }
-  }
-
-  /// A request finds its tablet by the keys that it holds. One that must not wait holds a key that no other request names.
-  private func heldKeys(of batch: LeaderBatch, _ table: KeyTable, waits: Bool) throws -> [Bytes] {
-    if waits {
-      let keys = batch.jobs.joined().flatMap { $0.busyKeys + $0.calls.flatMap(\.keys) }.prefix(Self.keysMax)
-      if !keys.isEmpty { return try keys.map { try table.documentKey(of: $0) }.sortedOnce }
-    }
-    var unique = Bytes()
-    unique.append(bigEndian: services.runtime.random.next())
-    return [try table.documentKey(of: batch.jobs[0].first?.firstKey ?? [], member: unique)]
-  }
-
-  private func plan(for table: KeyTable) -> ReadBatchPlan {
-    if let plan = plans[table.database], plan.table === table { return plan }
-    let plan = ReadBatchPlan(table, services)
-    plans[table.database] = plan
-    return plan
   }
 }

@@ -81,6 +81,8 @@ package struct BatchTarget: Sendable {
 struct WriteBatchProgram: WriteProgram {
   let target: BatchTarget
   let batch: LeaderBatch
+  /// Whether it is a part of a transaction over several tablets. From cluster version 14 on.
+  var commitsLater = false
   /// The node keeps programs and plans, and the services keep the node.
   weak let services: RedisServices?
 
@@ -88,6 +90,7 @@ struct WriteBatchProgram: WriteProgram {
     var writer = ByteWriter(reservingCapacity: 4096)
     writer.writeRaw(target.encoded)
     batch.write(to: &writer)
+    if commitsLater { writer.write(true) }
     return writer.bytes
   }
 
@@ -99,6 +102,7 @@ struct WriteBatchProgram: WriteProgram {
     }
     let keyValues = LocalKeyValues(tablet)
     let run = BatchRun(over: TabletRows(table, .writes(keyValues)), services)
+    if commitsLater { run.commitMilliseconds = TransactionRun.commitMilliseconds }
     run.space.buffer.reserve(count: batch.jobs.reduce(0) { $0 + $1.count })
     let outcomes = try run.run(batch) { () throws(SQLError) in
       for writes in run.space.buffer.takeBatches() { try keyValues.write(writes) }
@@ -112,7 +116,8 @@ extension WriteBatchProgram {
     var reader = ByteReader(bytes)
     let target = try BatchTarget(from: &reader)
     let batch = try LeaderBatch(from: &reader, database: target.database)
-    self.init(target: target, batch: batch, services: services)
+    let commitsLater = reader.isAtEnd ? false : try reader.readBool()
+    self.init(target: target, batch: batch, commitsLater: commitsLater, services: services)
   }
 }
 
@@ -131,16 +136,22 @@ final class ReadBatchPlan: LeaderPlan {
 
   var relations: [RelationUse] { [table.whole] }
 
-  func read(_ batch: LeaderBatch, in tablet: TabletID) -> LeaderRead {
+  /// - Parameter isSpread: whether it may read all tablets that the leader's node leads.
+  func read(_ batch: LeaderBatch, in tablet: TabletID, isSpread: Bool = false) -> LeaderRead {
     var writer = ByteWriter(reservingCapacity: 1024)
     batch.write(to: &writer)
-    return LeaderRead(self, context.with(parameters: [.bytes(writer.bytes)]), in: tablet)
+    if isSpread { writer.write(true) }
+    var read = LeaderRead(self, context.with(parameters: [.bytes(writer.bytes)]), in: tablet)
+    read.readsOtherTablets = isSpread
+    return read
   }
 
   func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {
     guard let services, case .bytes(let bytes)? = context.parameters.first else { throw .needsSteps }
     var reader = ByteReader(bytes)
     guard let batch = try? LeaderBatch(from: &reader, database: table.database) else { throw .needsSteps }
-    return try BatchRun(over: TabletRows(table, .reads(tablet)), services).run(batch) { () throws(SQLError) in }
+    let run = BatchRun(over: TabletRows(table, .reads(tablet)), services)
+    run.waitsAsWhole = !reader.isAtEnd
+    return try run.run(batch) { () throws(SQLError) in }
   }
 }

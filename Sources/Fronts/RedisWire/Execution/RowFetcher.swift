@@ -47,7 +47,10 @@ final class RowFetcher {
     return mayLock
   }
 
-  func begin() async throws { if !locks { try await layer.base.fixSnapshot() } }
+  /// - Parameter ranges: as for `Transaction.fixSnapshot`.
+  func begin(reading ranges: @Sendable () -> [KeyRange] = { [.everything] }) async throws {
+    if !locks { _ = try await layer.base.fixSnapshot(reading: ranges) }
+  }
 
   /// Nil for a transaction that locks.
   func snapshotTime() async throws -> HybridTime? { locks ? nil : try await layer.base.exportSnapshot() }
@@ -232,6 +235,14 @@ extension LeaderWrite {
 }
 
 extension Transaction {
+  /// Asks no other region if the first reads lie in this one. A later read elsewhere may then fail with 40001.
+  /// - Returns: whether it is a snapshot of the region.
+  func fixSnapshot(reading ranges: @Sendable () -> [KeyRange]) async throws -> Bool {
+    let isRegional = try await takeRegionalSnapshot { .beginning(ranges()) }
+    try await fixSnapshot()
+    return isRegional
+  }
+
   /// A commit that has begun ignores a cancellation, which would leave its outcome unknown.
   func commitUnlessCancelled(on loop: any Loop) async throws {
     try Task.checkCancellation()

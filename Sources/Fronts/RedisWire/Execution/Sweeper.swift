@@ -8,7 +8,7 @@ import Values
 ///
 /// No command sees such rows, so the sweeper only frees space. It deletes through the log like any client, under the key's lock.
 /// On its way it gives the large sorted sets of cluster version 12 a `RankIndex`, and redelivers the element of each overdue `Receipt`.
-/// It also converts the schemas of cluster version 13.
+/// It brings the members of a renamed key to the partition of its present name. It also converts the schemas of cluster version 13.
 struct Sweeper: Sendable {
   let services: RedisServices
   let dispatcher: Dispatcher
@@ -50,7 +50,7 @@ struct Sweeper: Sendable {
     }
     var count = 0
     for part in catalog.parts(of: table.relation) where await tablets.host(of: part.tablet.id).leads(part.tablet.id) {
-      if table.hasVersion14, table.format == .spreadKeys, part.range.contains(table.range(fromBucket: 0).lower) {
+      if table.hasVersion14, table.format == .spreadKeys, part.range.lower == table.relation.wholeRange.lower {
         // A user's change of a view may prevent it. Commands then say what to do.
         try? await services.define(DatabaseDefinition(of: database).conversion)
       }
@@ -96,6 +96,9 @@ struct Sweeper: Sendable {
         if head?.isExpired == true { calls.append(Call(internal: InternalCommands.expire, [key], in: table.database)) }
         if head?.fields?.mayHaveExpired == true {
           calls.append(Call(internal: InternalCommands.expireFields, [key], in: table.database))
+        }
+        if table.relation.isRegional, head?.formerKey != nil {
+          calls.append(Call(internal: KeyCommands.gather, [key], in: table.database))
         }
         if let head, head.kind == .sortedSet, table.hasVersion13, RankIndex.isUnfinished(head) {
           calls.append(Call(internal: InternalCommands.index, [key], in: table.database))

@@ -22,7 +22,7 @@ final class TransactionRun: @unchecked Sendable {
   /// After so many stale snapshots a read takes locks, as a write does. A role that may not lock starts over.
   private static var snapshotsMax: Int { 4 }
   /// Far more than a commit takes, also with elections.
-  private static var commitMilliseconds: Int { 60_000 }
+  static var commitMilliseconds: Int { 60_000 }
 
   let services: RedisServices
   let loop: any Loop
@@ -112,7 +112,11 @@ final class TransactionRun: @unchecked Sendable {
   ) async throws -> Outcome {
     isLarge = requests.contains { $0.byteCount > Lanes.bytesMax }
     hasScript = requests.contains(where: \.hasScript)
-    try await fetcher.begin()
+    try await fetcher.begin { [tables] in
+      let walks = requests.contains { $0.calls.contains(where: \.command.walksKeys) }
+      return tables.values.flatMap { walks ? [$0.relation.wholeRange] : $0.ranges(around: keys[$0.database] ?? []) }
+        .merged
+    }
     for database in held.sorted() {
       let table = try await services.databases.table(database, for: role, needing: .select)
       if fetcher.locks(in: table) { tables[database] = try await fetcher.hold(table) }

@@ -10,7 +10,7 @@ struct DatabaseDefinition {
   init(of database: Int) { schema = KeyTable.schema(of: database) }
 
   /// One simple query, so one transaction.
-  var text: String { table + ";\n" + renewal }
+  func text(hashingTags: Bool) -> String { table(hashingTags: hashingTags) + ";\n" + renewal }
 
   /// Creates or replaces the views and functions. Their grants stay.
   var renewal: String {
@@ -104,13 +104,13 @@ struct DatabaseDefinition {
     "CREATE OR REPLACE FUNCTION \(schema).\(function.signature) AS $$\(function.body)$$"
   }
 
-  private var table: String {
+  private func table(hashingTags: Bool) -> String {
     """
     CREATE SCHEMA \(schema);
     CREATE TABLE \(schema).data (
       key bytea, generation int8, member bytea, type int2, version int8, expires_at int8, members int8, size int8,
       position int8, score float8, value bytea, PRIMARY KEY ((key) HASH, generation, member)
-    ) SPLIT INTO 1 TABLETS
+    ) \(hashingTags ? "WITH (\(HashTag.parameter))" : "") SPLIT INTO 1 TABLETS
     """
   }
 

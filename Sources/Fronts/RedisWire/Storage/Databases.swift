@@ -113,7 +113,8 @@ final class Databases: Sendable {
     }
     defer { _ = creating.withLock { $0.remove(database) } }
     do {
-      try await define(DatabaseDefinition(of: database).text)
+      let hashesTags = plane.catalog.clusterVersion >= ClusterVersion.hashTags && database < RedisLimits.databaseCount
+      try await define(DatabaseDefinition(of: database).text(hashingTags: hashesTags))
     } catch let error as SQLError {
       // Another node may have created it at the same time.
       try await plane.requireCurrentCatalog(deadline: nil)

@@ -32,6 +32,7 @@ final class KeyTable: Sendable {
   let tablets: TabletMap
   /// Nil where it has several.
   let soleTablet: TabletID?
+  let positions: KeyPositions
   /// Whether commands may store the forms of cluster version 13.
   let hasVersion13: Bool
   let hasVersion14: Bool
@@ -46,6 +47,9 @@ final class KeyTable: Sendable {
   let whole: RelationUse
   let withoutKey: RelationUse
   let withoutValue: RelationUse
+  /// Where prefixes place the keys: one for each partition, in the order of their numbers. The last one is empty.
+  private let prefixes: [Bytes]
+  private let tablespaces: [Int16: TableID]
 
   static let name = "data"
   static let nulls = Row(nulls: Column.allCases.count)
@@ -64,20 +68,26 @@ final class KeyTable: Sendable {
     let hasRules =
       !relation.indexes.isEmpty || !relation.triggers.isEmpty || !relation.checks.isEmpty
       || !relation.foreignKeys.isEmpty || relation.traits.hasRowSecurity || !catalog.referencing(relation.id).isEmpty
-    guard hasColumns, !hasOthers, relation.keyPositions == [0, 1, 2], !hasRules, relation.partitioning == nil else {
+    guard hasColumns, !hasOthers, relation.userKeyPositions == [0, 1, 2], !hasRules,
+      relation.partitioning == nil || relation.regionalRule?.listsPrefixes == true
+    else {
       throw CommandError(
         "the table \(relation.schema).\(relation.name) was altered: it must keep its columns and its key, and have no "
           + "index, trigger, constraint or row security")
     }
-    guard relation.primaryKey.hashColumnCount == 1 else {
+    guard relation.primaryKey.hashColumnCount == 1 || relation.primaryKey.hashesTags else {
       let name = "\(relation.schema).\(relation.name)"
-      throw CommandError(
-        "the key of \(name) has lost its hash, as in a dump without comments: run "
-          + "SELECT create_distributed_table('\(name)', 'key')")
+      let remedy =
+        catalog.clusterVersion >= ClusterVersion.hashTags
+        ? "ALTER TABLE \(name) SET (\(HashTag.parameter))" : "SELECT create_distributed_table('\(name)', 'key')"
+      throw CommandError("the key of \(name) has lost its hash, as in a dump without comments: run \(remedy)")
     }
     (self.relation, self.database, tablets) = (relation, database, catalog.map)
     let parts = catalog.map.parts(of: relation.wholeRange)
     soleTablet = parts.count == 1 ? parts[0].tablet : nil
+    positions = KeyPositions(in: relation)
+    prefixes = relation.regionalRule?.values.map { Bytes(text: $0.first ?? "") } ?? []
+    tablespaces = catalog.tablespaces(ofRegional: relation)
     hasVersion13 = catalog.hasRedisVersion13
     hasVersion14 = catalog.hasRedisVersion14
     format = SchemaFormat(of: database, in: catalog)
@@ -104,40 +114,47 @@ final class KeyTable: Sendable {
     }
   }
 
-  /// The row with a NULL for each dropped column.
+  /// The row with its hidden columns: the number of its partition, and a NULL for each dropped one.
   func padded(_ row: Row) -> Row {
     let missing = relation.columns.count - row.count
-    return missing > 0 ? row + repeatElement(.null, count: missing) : row
+    if missing <= 0 { return row }
+    var whole = row + repeatElement(.null, count: missing)
+    if let position = relation.partitionPosition { whole[position] = .int2(partition(of: row.bytes(.key))) }
+    return whole
+  }
+
+  /// The number of the partition that has a key; 0 where prefixes do not place the keys.
+  func partition(of key: Bytes) -> Int16 { prefixes.firstIndex { key.starts(with: $0) }.map { Int16($0 + 1) } ?? 0 }
+
+  func tablespace(of key: Bytes) -> TableID { tablespaces[partition(of: key)] ?? relation.tablespace }
+
+  /// What the tablets that have some keys have of the table.
+  func ranges(around keys: [Bytes]) -> [KeyRange] {
+    keys.compactMap { key in (try? documentKey(of: key)).flatMap(tablets.part(with:))?.range }
+      .map { $0.intersection(relation.wholeRange) }.merged
   }
 
   // MARK: Document keys
 
   func documentKey(of key: Bytes, generation: Int = 0, member: Bytes = []) throws -> Bytes {
-    try relation.documentKey(keyValues: [.bytes(key), .int8(Int64(generation)), .bytes(member)])
+    try relation.documentKey(keyValues: keyValues([.bytes(key), .int8(Int64(generation)), .bytes(member)], of: key))
   }
 
   func documentKey(for row: Row) throws -> Bytes { try relation.documentKey(for: padded(row)) }
 
   /// The rows of one generation of a collection.
   func range(of key: Bytes, generation: Int) throws -> KeyRange {
-    try relation.keyRange(prefix: [.bytes(key), .int8(Int64(generation))], lower: nil, upper: nil)
+    try relation.keyRange(prefix: keyValues([.bytes(key), .int8(Int64(generation))], of: key), lower: nil, upper: nil)
   }
 
-  /// The rows of all keys whose hash is `bucket` or greater.
-  func range(fromBucket bucket: UInt16) -> KeyRange {
-    let start: Bytes = [UInt8(bucket >> 8), UInt8(bucket & 0xff)]
-    return KeyRange(lower: relation.storage.keyPrefix + start, upper: relation.wholeRange.upper)
+  private func keyValues(_ values: [Datum], of key: Bytes) -> [Datum] {
+    prefixes.isEmpty ? values : [.int2(partition(of: key))] + values
   }
 
-  func range(ofBucket bucket: Int) -> KeyRange {
-    var own = range(fromBucket: UInt16(bucket))
-    if let next = UInt16(exactly: bucket + 1) { own.upper = range(fromBucket: next).lower }
-    return own
-  }
+  /// The first three columns of the row at a document key.
+  func keyColumns(at documentKey: Bytes) throws -> Row { Array(try relation.keyValues(of: documentKey).suffix(3)) }
 
-  func bucket(of row: Row) throws -> Int { Self.bucket(at: try documentKey(for: row)) }
-
-  static func bucket(at documentKey: Bytes) -> Int { Int(documentKey.bigEndian(at: PrimaryKey.storageIDSize) >> 48) }
+  func position(of row: Row) throws -> Int { positions.position(at: try documentKey(for: row)) }
 
   // MARK: Reads
 

@@ -217,7 +217,7 @@ final class KeyFollower: Sendable {
       if batch.isWhole { throw SQLError.snapshotTooOld }
       var entries = VersionRun.Entries(of: batch.bytes)
       while try entries.next() {
-        let values = try table.relation.keyValues(of: entries.key)
+        let values = try table.keyColumns(at: entries.key)
         if values.isHead { keys.insert(values.bytes(.key)) }
       }
     }

@@ -34,7 +34,12 @@ package struct SplitPoint: Sendable {
       // These rows are about to be collected, and no rule is known for them.
       return catalog.hasConfiningRule ? nil : middle
     }
-    let choice = BoundChoice(for: relation, in: catalog)
+    if let tag = relation.primaryKey.tagRange(around: middle) {
+      let ends = [tag.lower, tag.upper].filter { (0.1...0.9).contains(share(before: $0)) }
+      if let best = ends.min(by: { abs(share(before: $0) - 0.5) < abs(share(before: $1) - 0.5) }) { return best }
+    }
+    var choice = BoundChoice(for: relation, in: catalog)
+    choice.partsTags = true
     for shareMin in [half - 0.05, 0.1] {
       if let bound = choice.bound(before: middle, isFair: { share(before: $0) >= shareMin }) { return bound }
     }

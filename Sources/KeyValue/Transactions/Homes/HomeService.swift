@@ -113,7 +113,7 @@ extension Gateway {
 
   package func leads(_ tablet: TabletID) -> Bool { catalog.tablets[tablet].flatMap(likelyLeader) == router.node }
 
-  func likelyLeader(of tablet: TabletDescriptor) -> NodeID? {
+  package func likelyLeader(of tablet: TabletDescriptor) -> NodeID? {
     router.knownLeader(of: tablet.id) ?? tablet.members.first
   }
 

@@ -355,7 +355,7 @@ extension GatewayTransaction {
   }
 
   /// For such a read of a relation that has lost its storage after the statement's snapshot: its former state, which had all rows
-  /// until then. That is an index that was dropped, or at `READ COMMITTED` any relation of a distributed table that has moved.
+  /// until then. That is an index that was dropped, or at `READ COMMITTED` any relation of a table that has moved while it served.
   func formerRelation(of read: TableRead) -> TableDescriptor? {
     let newest = gateway.catalog
     let now = newest.tables[read.table]
@@ -364,9 +364,8 @@ extension GatewayTransaction {
     }
     if let now {
       let table = now.indexedTable ?? now.id
-      guard !hasFixedSnapshot, newest.tables[table]?.storage.group != nil, newest.pending[table]?.owner != id else {
-        return nil
-      }
+      let isMoved = newest.tables[table].map { $0.storage.group != nil || $0.primaryKey.hashesTags } ?? false
+      guard !hasFixedSnapshot, isMoved, newest.pending[table]?.owner != id else { return nil }
     } else if changesSchema || catalog.tables[read.table] != nil {
       return nil
     }

@@ -5,6 +5,9 @@ import Keys
 ///
 /// Such a table has one hidden partition for each of its tablespaces, and all its unique indexes are global keys. Its rows lie in
 /// the order of row ids, so its primary key is one of these indexes. Users see an ordinary table.
+///
+/// A rule that lists prefixes is about the first column of the primary key. That table has a partition for each prefix and one for all
+/// other rows, and its rows stay in their key.
 package struct RegionalRule: Sendable {
   /// Columns are named by their positions.
   package enum Source: Equatable, Sendable {
@@ -32,6 +35,8 @@ package struct RegionalRule: Sendable {
   package var source: Source
   /// For each partition, in the order of their numbers: the values of the column, as the user wrote them.
   package var values: [[String]] = []
+  /// Whether these are the beginnings of values.
+  package var listsPrefixes = false
   /// Each snapshot from this time on has all rows with their parents. Nil while that is not known, and `max` until the commit of the
   /// transaction that has proved it.
   package var alignedFrom: HybridTime?
@@ -83,9 +88,16 @@ extension TableDescriptor {
       index.method?.options.removeAll { $0 == IndexMethod.globalOption }
       return index
     }
-    table.primaryKey.columns.removeFirst()
+    table.primaryKey.removePartitionColumn()
     table.partitioning = nil
     return table
+  }
+}
+
+extension PrimaryKey {
+  package mutating func removePartitionColumn() {
+    columns.removeFirst()
+    if hashesTags { hashColumnCount -= 1 }
   }
 }
 
@@ -130,7 +142,7 @@ extension CatalogSnapshot {
 extension ByteWriter {
   mutating func write(_ rule: RegionalRule) {
     switch rule.source {
-    case .column: write(UInt8(1))
+    case .column: write(UInt8(rule.listsPrefixes ? 4 : 1))
     case .writer: write(UInt8(2))
     case .parent: write(UInt8(3))
     }
@@ -151,11 +163,12 @@ extension ByteReader {
     let positions = try readArray { reader throws(CodingError) -> Int in try reader.readNarrow() }
     var rule: RegionalRule
     switch (kind, positions.count) {
-    case (1, 1): rule = RegionalRule(.column(positions[0]))
+    case (1, 1), (4, 1): rule = RegionalRule(.column(positions[0]))
     case (2, 0): rule = RegionalRule(.writer)
     case (3, 1...): rule = RegionalRule(.parent(positions))
     default: throw .malformed(what: "rule of a regional table")
     }
+    rule.listsPrefixes = kind == 4
     rule.values = try readArray { reader throws(CodingError) in
       try reader.readArray { reader throws(CodingError) in try reader.readString() }
     }

@@ -7,10 +7,13 @@ import Values
 /// {"by": "country", "eu": ["DE", "FR"], "otherwise": "us"}
 /// {"by": "writer", "in": ["eu", "us"]}
 /// {"with": "account_id"}
+/// {"prefix_of": "key", "eu": ["de:", "fr:"], "otherwise": "us"}
 /// ```
 package enum RowPlacement: Equatable, Sendable {
   /// The values by the names of tablespaces, and the tablespace of all other rows.
   case column(String, values: [String: [String]], otherwise: String)
+  /// The same with the beginnings of the values, for a table that hashes the tags of this column.
+  case prefix(of: String, values: [String: [String]], otherwise: String)
   /// The first tablespace takes the rows of the nodes in other regions. With none, the cluster chooses one for each region.
   case writer([String])
   case parent([String])
@@ -20,8 +23,10 @@ package enum RowPlacement: Equatable, Sendable {
 
   /// - Throws: 22023 with what is wrong.
   package init(_ json: JSONValue) throws(SQLError) {
-    guard case .object(let members) = json, (json["by"] == nil) != (json["with"] == nil) else {
-      throw Self.invalid("the placement of a table has either by or with")
+    // Beside `by`, `prefix_of` is the name of a tablespace.
+    let field = json["by"] == nil && json["with"] == nil ? "prefix_of" : "by"
+    guard case .object(let members) = json, (json[field] == nil) != (json["with"] == nil) else {
+      throw Self.invalid("the placement of a table has either by or with, or prefix_of for Redis keys")
     }
     guard Set(members.map(\.name)).count == members.count else { throw Self.invalid("a field is given twice") }
     func require(only known: String...) throws(SQLError) {
@@ -33,8 +38,8 @@ package enum RowPlacement: Equatable, Sendable {
       self = .parent(try Self.texts(columns, of: "with"))
       return
     }
-    let column = try Self.text(json["by"], of: "by")
-    if column == "writer", json["otherwise"] == nil {
+    let column = try Self.text(json[field], of: field)
+    if field == "by", column == "writer", json["otherwise"] == nil {
       try require(only: "by", "in")
       self = .writer(try json["in"].map { list throws(SQLError) in try Self.texts(list, of: "in") } ?? [])
       return
@@ -43,14 +48,31 @@ package enum RowPlacement: Equatable, Sendable {
       throw Self.invalid("otherwise is missing; it names the tablespace for all other values of \"\(column)\"")
     }
     var values: [String: [String]] = [:]
-    for member in members where member.name != "by" && member.name != "otherwise" {
+    for member in members where member.name != field && member.name != "otherwise" {
       values[member.name] = try Self.texts(member.value, of: member.name)
     }
     var listed: Set<String> = []
     if let twice = values.values.joined().sorted().first(where: { !listed.insert($0).inserted }) {
       throw Self.invalid("the placement lists \"\(twice)\" twice")
     }
-    self = .column(column, values: values, otherwise: try Self.text(json["otherwise"], of: "otherwise"))
+    let otherwise = try Self.text(json["otherwise"], of: "otherwise")
+    guard field == "by" else {
+      try Self.check(prefixes: Array(listed))
+      self = .prefix(of: column, values: values.mapValues { $0.sorted() }, otherwise: otherwise)
+      return
+    }
+    self = .column(column, values: values, otherwise: otherwise)
+  }
+
+  package static let prefixCountMax = 200
+
+  private static func check(prefixes: [String]) throws(SQLError) {
+    guard prefixes.count <= prefixCountMax else { throw invalid("a placement may list \(prefixCountMax) prefixes") }
+    let sorted = prefixes.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    if sorted.first == "" { throw invalid("a prefix is empty; otherwise names the tablespace for all other keys") }
+    for (short, long) in zip(sorted, sorted.dropFirst()) where long.utf8.starts(with: short.utf8) {
+      throw invalid("the prefix \"\(long)\" begins with the prefix \"\(short)\"")
+    }
   }
 
   /// Nil unless the table is regional.
@@ -63,8 +85,11 @@ package enum RowPlacement: Equatable, Sendable {
     }
     switch rule.source {
     case .column(let position):
-      let values = Dictionary(zip(names, rule.values).filter { !$1.isEmpty }) { first, _ in first }
-      self = .column(table.columns[position].name, values: values, otherwise: otherwise)
+      let values = Dictionary(zip(names, rule.values).filter { !$1.isEmpty }) { ($0 + $1).sorted() }
+      let name = table.columns[position].name
+      self =
+        rule.listsPrefixes
+        ? .prefix(of: name, values: values, otherwise: otherwise) : .column(name, values: values, otherwise: otherwise)
     case .writer: self = .writer([otherwise] + names.filter { $0 != otherwise })
     case .parent(let positions): self = .parent(positions.map { table.columns[$0].name })
     }
@@ -73,10 +98,11 @@ package enum RowPlacement: Equatable, Sendable {
   /// It is YAML, too.
   package var json: String {
     func list(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
+    let field = if case .prefix = self { "prefix_of" } else { "by" }
     let members: [(String, JSONValue)] =
       switch self {
-      case .column(let name, let values, let otherwise):
-        [("by", .string(name))] + values.sorted { $0.key < $1.key }.map { ($0.key, list($0.value)) }
+      case .column(let name, let values, let otherwise), .prefix(let name, let values, let otherwise):
+        [(field, .string(name))] + values.sorted { $0.key < $1.key }.map { ($0.key, list($0.value)) }
           + [("otherwise", .string(otherwise))]
       case .writer(let names): [("by", .string("writer"))] + (names.isEmpty ? [] : [("in", list(names))])
       case .parent(let names): [("with", names.count == 1 ? .string(names[0]) : list(names))]
@@ -92,7 +118,8 @@ package enum RowPlacement: Equatable, Sendable {
   /// Those that it names.
   package var tablespaces: [String] {
     switch self {
-    case .column(_, let values, let otherwise): Set(values.keys).union([otherwise]).sorted()
+    case .column(_, let values, let otherwise), .prefix(_, let values, let otherwise):
+      Set(values.keys).union([otherwise]).sorted()
     case .writer(let names): names
     case .parent: []
     }
@@ -101,7 +128,7 @@ package enum RowPlacement: Equatable, Sendable {
   /// The columns whose values decide on the region.
   package var columns: [String] {
     switch self {
-    case .column(let name, _, _): [name]
+    case .column(let name, _, _), .prefix(let name, _, _): [name]
     case .writer: []
     case .parent(let names): names
     }

@@ -11,6 +11,8 @@ struct ShardedKey {
   var names: [String] = []
   var orders: [ShardingSyntax.KeyOrder] = []
   var split = KeptSplit()
+  /// Those that a dump has for the key.
+  var options: [OptionSyntax] = []
   /// A table of its colocation group, whose tablets count instead of `split`.
   var model: TableID?
   /// What the table has afterwards.
@@ -45,6 +47,7 @@ struct ShardedKey {
     for case .createTable(let dumped) in table.dumpedStatements {
       guard case .primaryKey(names, let own)? = dumped.constraints.first?.kind else { continue }
       (self.orders, split) = (own, KeptSplit(split: dumped.split, rows: dumped.splitRows))
+      options = dumped.options
     }
   }
 }

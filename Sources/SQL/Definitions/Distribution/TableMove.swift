@@ -8,7 +8,8 @@ import Schema
 import SessionState
 import Values
 
-/// Brings a table into the tablets of a colocation group while clients read and write ("Moving a table" on the module's page).
+/// Gives a table other keys while clients read and write: those of a colocation group, or those of hashed tags ("Moving a table" on the
+/// module's page).
 ///
 /// ```
 /// fill a copy ─▶ catch up ─▶ lock the table ─▶ catch up once more ─▶ the table takes the copy's storages
@@ -18,6 +19,8 @@ import Values
 struct TableMove: Sendable {
   private let table: TableDescriptor
   private let tablespace: TableID
+  /// That of the copy.
+  private var key: PrimaryKey
   private let changes: SchemaChanges
   private let transaction: any Transaction
   private let plane: any CopyingPlane
@@ -33,10 +36,10 @@ struct TableMove: Sendable {
   /// How long new writers are held up, so that the present ones can end. It doubles with each attempt.
   private static let claimNanoseconds: ClosedRange<UInt64> = 250_000_000...2_000_000_000
 
-  /// Nil where the table is not distributed, below cluster version 13, or where the transaction sees other rows than the
+  /// Nil for a table with partitions, below cluster version 13, or where the transaction sees other rows than the
   /// committed ones: it has changed the table, or runs above `READ COMMITTED`.
   init?(of table: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges) {
-    guard table.keyLayout.distributionColumn != nil, table.partitioning == nil,
+    guard table.partitioning == nil,
       changes.catalog.clusterVersion >= ClusterVersion.groupTablets,
       let transaction = changes.transaction, let ingester = changes.ingester,
       let plane = changes.dataPlane.cluster as? any CopyingPlane, let locking = TableLocking(changes),
@@ -45,6 +48,7 @@ struct TableMove: Sendable {
     else { return nil }
     self.table = table
     self.tablespace = tablespace
+    key = table.primaryKey
     self.changes = changes
     self.transaction = transaction
     self.plane = plane
@@ -67,6 +71,15 @@ struct TableMove: Sendable {
     try await changes.change(.moveStorage(of: table.id, expectedVersion: frozen.version, to: target))
   }
 
+  /// Has the table hash the tags of its keys. It keeps the number of its tablets, and leaves its colocation group.
+  func hashTags() async throws(SQLError) {
+    guard table.indexes.isEmpty else { throw .unsupported("\(HashTag.parameter) for a table with an index") }
+    var move = self
+    move.key = try key.hashingTags(of: table.columns)
+    let count = changes.catalog.parts(of: table).count
+    try await move.run(table.isHashSharded && table.storage.group == nil ? .like(table.id) : .hash(tabletCount: count))
+  }
+
   // MARK: The copy
 
   private static func sources(of table: TableDescriptor, movedTo tablespace: TableID, in catalog: CatalogSnapshot)
@@ -83,6 +96,7 @@ struct TableMove: Sendable {
 
   private func createCopy(_ sharding: NewTable.Sharding) async throws(SQLError) -> (TableID, StorageCopy) {
     var new = table.emptyCopy(.move, with: sources.map(\.id), in: tablespace, sharding, changes.catalog)
+    new.primaryKey = key
     // Other statements would wait for the copy to change what it refers to.
     for position in new.columns.indices where !new.columns[position].isHidden {
       new.columns[position].defaultValue = nil
@@ -116,6 +130,7 @@ struct TableMove: Sendable {
   private func unchangedTable(in catalog: CatalogSnapshot) throws(SQLError) -> TableDescriptor {
     guard let now = catalog.tables[table.id], now.keyLayout == table.keyLayout,
       now.columns.map(\.type) == table.columns.map(\.type), now.indexes.allSatisfy({ $0.state == .ready }),
+      now.indexes.isEmpty || key.hashesTags == table.primaryKey.hashesTags,
       Self.sources(of: now, movedTo: tablespace, in: catalog).elementsEqual(
         sources, by: { $0.storage == $1.storage && $0.tablespace == $1.tablespace })
     else { throw .staleChange }

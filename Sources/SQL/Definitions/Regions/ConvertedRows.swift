@@ -45,7 +45,9 @@ struct ConvertedRows: Sendable {
     var rows = given
     for place in rows.indices {
       let kept = staying[old.partitionNumber(of: rows[place]) ?? 0]
-      if old.hasUserKey { rows[place].append(.uuid(rowIDs.next(at: evaluation.clock(), random: evaluation.random))) }
+      if old.hasUserKey, !new.hasUserKey {
+        rows[place].append(.uuid(rowIDs.next(at: evaluation.clock(), random: evaluation.random)))
+      }
       if !old.isRegional { rows[place].append(.null) }
       rows[place][position] = ((parents.isEmpty ? nil : parents[place]) ?? kept).map { .int2($0) } ?? .null
       rows[place][position] = try number.evaluate(row: rows[place], evaluation)

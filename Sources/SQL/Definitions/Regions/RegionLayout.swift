@@ -26,6 +26,16 @@ struct RegionLayout {
       tablespaces = named.sorted()
       otherwise = try catalog.tablespaceID(named: others)
       rule.values = zip(named, placement.tablespaces).sorted { $0.0 < $1.0 }.map { values[$0.1] ?? [] }
+    case .prefix(_, let values, let others):
+      rule = RegionalRule(.column(positions[0]))
+      rule.listsPrefixes = true
+      otherwise = try catalog.tablespaceID(named: others)
+      for (tablespace, name) in zip(named, placement.tablespaces) {
+        rule.values += values[name, default: []].map { [$0] }
+        tablespaces += values[name, default: []].map { _ in tablespace }
+      }
+      rule.values.append([])
+      tablespaces.append(otherwise)
     case .writer:
       rule = RegionalRule(.writer)
       let all = named.isEmpty ? catalog.tablespaceOfEachRegion(beginningWithThatOf: table) : named
@@ -40,7 +50,7 @@ struct RegionLayout {
       tablespaces = regions.sorted { $0.partition?.number ?? 0 < $1.partition?.number ?? 0 }.map(\.tablespace)
       otherwise = regions.first { $0.partition?.condition == nil }?.tablespace ?? otherwise
     }
-    guard tablespaces.count > 1 else {
+    guard Set(tablespaces).count > 1 else {
       throw SQLError(
         .invalidParameterValue, "a regional table needs at least two tablespaces",
         hint: "Create one for each region, and name them in the placement.")
@@ -74,7 +84,7 @@ struct RegionLayout {
     if case .column(let position) = rule.source {
       let key = ExpressionSyntax.column([table.columns[position].name], at: nil)
       partitioning = try PartitionKeyBuilder(context: context, table: table)
-        .partitioning(PartitioningSyntax(strategy: .list, keys: [key], location: nil))
+        .partitioning(PartitioningSyntax(strategy: rule.listsPrefixes ? .range : .list, keys: [key], location: nil))
     }
     partitioning.regional = rule
     return partitioning
@@ -88,23 +98,34 @@ struct RegionLayout {
     return try tablespaces.enumerated().map { (place, tablespace) throws(SQLError) in
       let name = context.catalog.regionName(of: table.name, in: tablespace)
       let builder = PartitionBuilder(context: context, table: table, name: name)
-      let texts = rule.values.isEmpty ? ["\(place + 1)"] : rule.values[place]
-      var partition = try builder.partition(.values(texts.map { .constant(.string($0), at: nil) }))
-      if case .values(let values) = partition.bound {
-        for (value, text) in zip(values, texts) {
-          guard !listed.contains(where: { Datum.compare($0, value, as: type) == 0 }) else {
-            throw SQLError(.invalidParameterValue, "the placement lists \"\(text)\" twice")
+      var partition: Partition
+      if rule.listsPrefixes {
+        partition = try builder.partition(within: rule.values[place].first.map(Self.bound(ofPrefix:)) ?? .others)
+      } else {
+        let texts = rule.values.isEmpty ? ["\(place + 1)"] : rule.values[place]
+        partition = try builder.partition(.values(texts.map { .constant(.string($0), at: nil) }))
+        if case .values(let values) = partition.bound {
+          for (value, text) in zip(values, texts) {
+            guard !listed.contains(where: { Datum.compare($0, value, as: type) == 0 }) else {
+              throw SQLError(.invalidParameterValue, "the placement lists \"\(text)\" twice")
+            }
+            listed.append(value)
           }
-          listed.append(value)
         }
+        if tablespace == otherwise { partition = try builder.partition(within: .others) }
       }
-      if tablespace == otherwise { partition = try builder.partition(within: .others) }
       partition.number = Int16(clamping: place + 1)
       partition.isRegion = true
       var object = TableDescriptor(.partition(partition), schema: table.schema, name: name)
       object.tablespace = tablespace
       return object
     }
+  }
+
+  private static func bound(ofPrefix prefix: String) -> Partition.Bound {
+    let start = Array(prefix.utf8)
+    let end = KeyRange.successor(ofPrefix: start).map { Partition.RangeEnd.value(.bytes($0)) } ?? .maximum
+    return .range(from: [.value(.bytes(start))], to: [end])
   }
 }
 

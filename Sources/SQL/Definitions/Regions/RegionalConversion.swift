@@ -34,9 +34,9 @@ struct RegionalConversion {
     switch target {
     case .regions(let layout):
       self.layout = layout
-      try Self.requireConvertible(table)
+      try Self.requireConvertible(table, by: layout.rule)
       new.tablespace = definer.databaseTablespace
-      if !table.isRegional { addHiddenKey() }
+      if !table.isRegional { try layout.rule.listsPrefixes ? addPartitionToKey() : addHiddenKey() }
       new.partitioning = try layout.partitioning(of: new)
       partitions = try layout.partitions(of: new)
       new.setPartitions(partitions)
@@ -47,11 +47,14 @@ struct RegionalConversion {
     }
   }
 
-  private static func requireConvertible(_ table: TableDescriptor) throws(SQLError) {
+  private static func requireConvertible(_ table: TableDescriptor, by rule: RegionalRule) throws(SQLError) {
+    if rule.listsPrefixes, !table.hasUserKey || rule.positions != [table.userKeyPositions[0]] {
+      throw .unsupported("prefix_of for another column than the first one of the primary key")
+    }
     let obstacles: [(Bool, String)] = [
       (table.isTemporary, "a temporary table"), (table.isDivided || table.partition != nil, "a table with partitions"),
       (table.keyLayout.distributionColumn != nil, "a distributed table"),
-      (table.hasUserKey && table.primaryKey.hashColumnCount > 0, "a table with a HASH key"),
+      (table.hasUserKey && table.isHashSharded && !rule.listsPrefixes, "a table with a HASH key"),
       (table.indexes.contains(where: \.isExclusion), "a table with an exclusion constraint"),
       (table.indexes.contains(where: \.deferral.isDeferrable), "a table with a deferrable unique key"),
       (table.visibleColumns.contains { $0.name == Partitioning.columnName }, "a column \(Partitioning.columnName)"),
@@ -70,9 +73,16 @@ struct RegionalConversion {
     new.addPartitionColumn()
   }
 
+  /// The key's first column decides on the partition, so equal keys meet there.
+  private mutating func addPartitionToKey() throws(SQLError) {
+    new.primaryKey = try old.primaryKey.hashingTags(of: old.columns)
+    new.addPartitionColumn()
+    new.primaryKey.hashColumnCount += 1
+  }
+
   private mutating func removeHiddenKey() {
     var hidden = [old.keyPositions[0]]
-    new.primaryKey.columns.removeFirst()
+    new.primaryKey.removePartitionColumn()
     if let key = old.indexes.first(where: \.isPrimaryKey) {
       hidden = old.keyPositions
       let columns = key.userKeys(of: old).compactMap { key in
@@ -140,7 +150,8 @@ struct RegionalConversion {
   private func copyRows() async throws(SQLError) {
     var replacement = NewTable(
       name: TableName(schema: old.schema, name: CopyName.rewrite.of(old.id)), columns: new.columns,
-      primaryKey: new.primaryKey, checks: old.checks, sequences: [], sharding: .range(splits: []),
+      primaryKey: new.primaryKey, checks: old.checks, sequences: [],
+      sharding: layout == nil && new.isHashSharded ? .hash(tabletCount: 1) : .range(splits: []),
       tablespace: new.tablespace)
     replacement.partitioning = new.partitioning
     var rewrite = TableRewrite(

@@ -105,12 +105,13 @@ struct RegionalDefiner {
     return rule.numberedKeys != Self.keysToNumber(of: table) || Self.keyToAlign(of: table, in: catalog) != nil
   }
 
-  /// That which the dump of a table has announced, as soon as the table can have it. A dump adds foreign keys last.
+  /// That which the dump of a table has announced, as soon as the table can have it. A dump adds keys last.
   private func dumpedPlacement(of table: TableDescriptor, in catalog: CatalogSnapshot) -> RowPlacement? {
     for case .alterTable(_, _, let alterations, _) in table.dumpedStatements {
       guard case .setTrait(.placement(let options, _))? = alterations.first,
         let placement = try? Self.placement(in: options)
       else { continue }
+      if case .prefix = placement, !table.hasUserKey { return nil }
       guard case .parent(let names) = placement else { return placement }
       let key = table.foreignKeys.first { $0.columns.map { table.columns[$0].name }.sorted() == names.sorted() }
       return key.flatMap { catalog.tables[$0.referencedTable] }?.isRegional == true ? placement : nil

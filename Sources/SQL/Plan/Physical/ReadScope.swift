@@ -74,6 +74,7 @@ package struct ReadScope {
     let (relation, keys) = access.searches[0]
     // A scan with too many candidates reads all keys.
     guard !hashed.isEmpty, table.partitioning == nil, relation.primaryKey.hashColumnCount == hashed.count,
+      relation.primaryKey.hashesTags == table.primaryKey.hashesTags,
       keys.candidates.count >= hashed.count, !keys.candidates.contains(where: \.isOpen)
     else { return nil }
     if case .index(let path) = access.rows {

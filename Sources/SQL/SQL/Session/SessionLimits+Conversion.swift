@@ -8,15 +8,16 @@ import SessionState
 import Values
 
 extension SessionLimits {
-  /// Has the node move tables into the tablets of their colocation groups, as background work, until the task is cancelled.
+  /// Has the node give the tables of earlier releases their new keys, as background work, until the task is cancelled.
   /// - Parameter report: hears of each attempt, with its error if it has failed.
-  package func convertGroups(
+  package func convertTables(
     on cluster: any DataPlane & CopyingPlane, runtime: Runtime, scheduler: Scheduler,
+    untagged: @escaping @Sendable (CatalogSnapshot) -> [TableDescriptor],
     report: @escaping @Sendable (TableDescriptor, SQLError?) -> Void
   ) -> Task<Void, Never> {
-    let conversion = GroupConversion(
+    let conversion = TableConversion(
       on: cluster, runtime: runtime, limits: execution, makeQueryLoop: { scheduler.threads.makeBackgroundLoop() },
-      report: report)
+      untagged: untagged, report: report)
     return runtime.loops[0].spawn { await conversion.run() }
   }
 }

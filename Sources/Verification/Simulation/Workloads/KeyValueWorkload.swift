@@ -10,7 +10,7 @@ import Values
 /// W-KV: Redis commands in batches and in transactions, while the database is created, split and swept.
 ///
 /// Strings and fields of hashes are registers, whose histories must be linearizable. Transfers by `MULTI` must be whole, and happen once.
-/// A value that a tracking client has cached, and of which it has no invalidation, must be the last one.
+/// No reader sees a later write of a pipeline without an earlier one. A value that a tracking client has cached, and of which it has no invalidation, must be the last one.
 package final class KeyValueWorkload: Workload {
   package let tables: [NewTable] = []
   package let clientCount = 5
@@ -21,6 +21,10 @@ package final class KeyValueWorkload: Workload {
     var problems: [String] = []
     var last: [RedisReply] = []
     var caches: [Cache] = []
+    /// By client, the number of its pipeline of steps that has not wholly succeeded. It sends no further one.
+    var brokenSteps: [Int: Int] = [:]
+    /// The numbers that a pipeline has read in a client's steps, from the last step to the first.
+    var seenSteps: [(writer: Int, numbers: [Int])] = []
   }
 
   /// Of a client that has read one register.
@@ -47,7 +51,9 @@ package final class KeyValueWorkload: Workload {
           try await core.run("ALTER TABLE kv0.data SPLIT INTO 3 TABLETS", timeout: "4s")
         }
       }
-      switch client.random(below: 10) {
+      switch client.random(below: 13) {
+      case 10: await writeSteps(number + 1, by: client)
+      case 11..<13: await readSteps(of: Int(client.random(below: UInt64(clientCount))), by: client)
       case 0..<6: await useRegisters(client, new: Int64(client.number * 1_000_000 + number * 10))
       case 6..<8: await transfer(client)
       case 8:
@@ -94,7 +100,7 @@ package final class KeyValueWorkload: Workload {
 
   /// An odd register is the one field of a hash, which `DEL` leaves to the sweeper.
   private static func command(_ kind: RegisterOperation.Kind, on register: Int) -> [String] {
-    let key = "register:\(register)"
+    let key = register % 3 == 0 ? "{tag}:register:\(register)" : "register:\(register)"
     guard register % 2 == 1 else { return kind.command(onString: key) }
     return switch kind {
     case .read: ["HGET", key, "field"]
@@ -104,9 +110,9 @@ package final class KeyValueWorkload: Workload {
     }
   }
 
-  /// A pipeline of up to five commands.
+  /// A pipeline of up to eight commands.
   private func useRegisters(_ client: SimulatedClient, new: Int64) async {
-    let count = client.oneIn(2) ? 1 : 1 + Int64(client.random(below: 5))
+    let count = client.oneIn(2) ? 1 : 1 + Int64(client.random(below: 8))
     let operations = (0..<count).map { place -> (register: Int, kind: RegisterOperation.Kind) in
       let (register, value) = (Int(client.random(below: UInt64(registerCount))), new + place)
       let kinds: [RegisterOperation.Kind] = [
@@ -146,6 +152,27 @@ package final class KeyValueWorkload: Workload {
         self?.state.withLock { $0.caches[place].value = nil }
       }
     }
+  }
+
+  // MARK: The order of a pipeline
+
+  private static func steps(of writer: Int) -> [String] { (0..<8).map { "step:\(writer):\($0)" } }
+
+  private func writeSteps(_ number: Int, by client: SimulatedClient) async {
+    guard state.withLock({ $0.brokenSteps[client.number] == nil }) else { return }
+    let commands = Self.steps(of: client.number).map { ["SET", $0, "\(number)"] }
+    async let readers: Void = readSteps(of: client.number, by: client)
+    let reply = await send(commands, by: client)
+    await readers
+    if case .answer(let replies) = reply, replies.allSatisfy({ fate(of: $0) == .acknowledged }) { return }
+    state.withLock { $0.brokenSteps[client.number] = number }
+  }
+
+  private func readSteps(of writer: Int, by client: SimulatedClient) async {
+    guard case .answer(let replies) = await send(Self.steps(of: writer).reversed().map { ["GET", $0] }, by: client)
+    else { return }
+    let numbers = replies.filter { fate(of: $0) == .acknowledged }.map { Self.number($0) ?? 0 }
+    state.withLock { $0.seenSteps.append((writer, numbers)) }
   }
 
   // MARK: Transfers
@@ -189,6 +216,10 @@ package final class KeyValueWorkload: Workload {
     let (listed, balances) = (Self.numbers(state.last[0]) ?? [], Self.numbers(state.last[1]) ?? [])
     if let problem = (state.problems + state.ledger.problems(listed: listed, balances: balances)).first {
       return problem
+    }
+    for (writer, numbers) in state.seenSteps
+    where zip(numbers, numbers.dropFirst()).contains(where: { $0 > $1 && $0 != state.brokenSteps[writer] }) {
+      return "a pipeline has read \(numbers) from the last step of client \(writer) to its first"
     }
     for (register, history) in state.histories.sorted(by: { $0.key < $1.key }) {
       let last = Self.number(state.last[2 + register]).map(Int64.init)

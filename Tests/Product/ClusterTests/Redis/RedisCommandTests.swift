@@ -96,6 +96,8 @@ extension ClusterTests {
       try restore("--no-comments")
       try client.expect("LPOP jobs => !ERR")
       try redis.sql.execute("SELECT create_distributed_table('kv0.data', 'key')")
+      try client.expect("LINDEX jobs 0 => b")
+      try redis.sql.execute("ALTER TABLE kv0.data SET (hash_tags)")
       try client.expect("LPOP jobs => b")
       try client.expect(Self.redisTranscript)
     }

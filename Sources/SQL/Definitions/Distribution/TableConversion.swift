@@ -7,18 +7,22 @@ import Schema
 import SessionState
 import Values
 
-/// A node's part in moving the tables that lie outside of their groups' tablets (`CatalogSnapshot.strayTables`).
+/// A node's part in moving the tables that have the keys of an earlier release: those that lie outside of their groups' tablets
+/// (`CatalogSnapshot.strayTables`), and those that are to hash tags.
 ///
 /// It keeps no state: the catalog says what is left. The leader of a table's first tablet moves it, so the rows pass through a node
 /// that may hold them. A node moves one table at a time, and so does a group.
-package struct GroupConversion: Sendable {
+package struct TableConversion: Sendable {
   /// Hears of each attempt. The error is nil where the table has moved.
   package typealias Report = @Sendable (TableDescriptor, SQLError?) -> Void
+  /// Names the tables that are to hash tags, and do not yet.
+  package typealias Untagged = @Sendable (CatalogSnapshot) -> [TableDescriptor]
 
   private let cluster: any DataPlane & CopyingPlane
   private let runtime: Runtime
   private let limits: ExecutionLimits
   private let makeQueryLoop: @Sendable () -> any Loop
+  private let untagged: Untagged
   private let report: Report
 
   private static let intervalNanoseconds: UInt64 = 3_000_000_000
@@ -29,12 +33,13 @@ package struct GroupConversion: Sendable {
 
   package init(
     on cluster: any DataPlane & CopyingPlane, runtime: Runtime, limits: ExecutionLimits,
-    makeQueryLoop: @escaping @Sendable () -> any Loop, report: @escaping Report
+    makeQueryLoop: @escaping @Sendable () -> any Loop, untagged: @escaping Untagged, report: @escaping Report
   ) {
     self.cluster = cluster
     self.runtime = runtime
     self.limits = limits
     self.makeQueryLoop = makeQueryLoop
+    self.untagged = untagged
     self.report = report
   }
 
@@ -46,13 +51,13 @@ package struct GroupConversion: Sendable {
     while await loop.sleep(nanoseconds: loop.delay(every: Self.intervalNanoseconds)) {
       let version = cluster.catalog.version
       guard version != cleanVersion, cluster.catalogIsCurrent, !cluster.catalog.isStandby else { continue }
-      let strays = cluster.catalog.strayTables
+      let strays = cluster.catalog.strayTables + untagged(cluster.catalog)
       if strays.isEmpty { cleanVersion = version }
       // The first table founds the group's tablets, so the others wait for it.
-      var waiting: Set<ColocationKey?> = []
-      for table in strays where !waiting.contains(table.colocationKey) {
+      var waiting: Set<ColocationKey> = []
+      for table in strays where table.colocationKey.map(waiting.contains) != true {
         if await isDue(table), await convert(table) { continue }
-        waiting.insert(table.colocationKey)
+        if let group = table.colocationKey { waiting.insert(group) }
       }
     }
   }
@@ -94,6 +99,7 @@ package struct GroupConversion: Sendable {
       changes.basis.version = changes.catalog.version
       guard var move = TableMove(of: table, to: table.tablespace, changes) else { throw .rewriteLost(table.name) }
       move.isAutomatic = true
+      guard table.colocationKey != nil else { return try await move.hashTags() }
       try await move.run(changes.catalog.sharding(inGroupOf: table))
     }
   }
