@@ -125,6 +125,8 @@ package enum ClusterVersion {
   package static let patientBuilds: UInt32 = 14
   /// A primary key may hash the tags of its values.
   package static let hashTags: UInt32 = 14
+  /// A function of an extension may be marked as immutable.
+  package static let alteredMembers: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -131,7 +131,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       // Any object may have been dropped lately: a compaction leaves no trace of it.
       for (id, time) in written + [(TableID(0), .zero)] {
         let (revision, object) = (Revisions.Revision(version: state.version, time: time), state.tables[id])
-        state.revisions.note(revision, of: id, from: nil, to: object, committed: time)
+        state.revisions.note(revision, of: id, from: nil, to: object, committed: time, isLoaded: true)
       }
     }
     publish(ifNewerThan: 0)

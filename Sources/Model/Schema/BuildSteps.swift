@@ -1,20 +1,38 @@
 import Coding
 import Keys
 
-// An index build gives its table a new version with each step. Two neighbouring states of an index may be in use at a time, so
-// a transaction that has written under the version before a step can still commit. The build waits for it before its next step.
+/// The last changes of a table, as far as each was a step of another index's build.
+///
+/// Each step gives the table a new version. Two neighbouring states of an index may be in use at a time, so a transaction that has
+/// written before these steps can still commit. A build waits for it before its next step.
+struct BuildSteps: Sendable {
+  /// Oldest first, with consecutive versions.
+  private var steps: [(index: TableID, version: UInt32)] = []
 
-extension TableDescriptor {
-  /// Whether this is the next version of a table, and differs only in indexes that are being built.
-  func isBuildStep(after old: TableDescriptor) -> Bool {
-    let built = indexes.filter { index in
-      guard let before = old.index(relation: index.relation)?.state else { return index.state == .deleteOnly }
-      return before == .deleteOnly && index.state == .writeOnly || before == .writeOnly && index.state != .dropping
-    }.map(\.relation)
-    guard version == old.version + 1, !built.isEmpty else { return false }
+  mutating func note(from old: TableDescriptor, to new: TableDescriptor) {
+    if new.version == old.version { return }
+    guard let index = Self.advancedIndex(from: old, to: new) else { return steps = [] }
+    if let earlier = steps.lastIndex(where: { $0.index == index }) { steps.removeSubrange(...earlier) }
+    steps.append((index, new.version))
+  }
+
+  /// The version before them; nil unless they have led to this one.
+  func start(before version: UInt32) -> UInt32? { steps.last?.version == version ? steps[0].version - 1 : nil }
+
+  /// Nil unless the next version of a table differs only in the step of one index.
+  private static func advancedIndex(from old: TableDescriptor, to new: TableDescriptor) -> TableID? {
+    let advanced = new.indexes.first { index in
+      guard let before = old.index(relation: index.relation) else { return index.state == .deleteOnly }
+      return switch (before.state, index.state) {
+      case (.deleteOnly, .writeOnly), (.writeOnly, .ready): true
+      case (.writeOnly, .writeOnly): before.readableFrom < index.readableFrom
+      default: false
+      }
+    }
+    guard new.version == old.version + 1, let id = advanced?.relation else { return nil }
     func rest(of version: TableDescriptor) -> [UInt8] {
       var table = version
-      table.indexes.removeAll { built.contains($0.relation) }
+      table.indexes.removeAll { $0.relation == id }
       table.version = 0
       table.partIDs = [:]
       table.partPlaces = []
@@ -22,17 +40,14 @@ extension TableDescriptor {
       writer.write(table)
       return writer.bytes
     }
-    return rest(of: self) == rest(of: old)
+    return rest(of: new) == rest(of: old) ? id : nil
   }
 }
 
 extension CatalogSnapshot {
   /// The oldest version of a table under which a transaction may have written what it commits.
   package func oldestWritableVersion(of table: TableDescriptor) -> UInt32 {
-    // A transaction that changes a table also raises its version, and leaves the rest as it is.
-    guard revisions.objects[table.id]?.buildStep == table.version, pending[table.id] == nil,
-      clusterVersion >= ClusterVersion.patientBuilds
-    else { return table.version }
-    return table.version - 1
+    guard clusterVersion >= ClusterVersion.patientBuilds else { return table.version }
+    return revisions.objects[table.id]?.buildSteps.start(before: table.version) ?? table.version
   }
 }

@@ -35,9 +35,10 @@ extension ByteWriter {
       write(collation.definition)
       write(collation.provider == .icu)
       write(collation.localeName)
-    case .installedExtension(let name):
-      write(UInt8(142))
+    case .installedExtension(let name, let immutable):
+      write(UInt8(immutable.isEmpty ? 142 : 152))
       write(name)
+      if !immutable.isEmpty { writeArray(immutable) { $0.writeFixed($1) } }
     case .partition(let partition):
       write(UInt8(6))
       write(partition)
@@ -162,6 +163,9 @@ extension ByteReader {
       return .collation(
         CollationDescriptor(try readCollation(), provider: try readBool() ? .icu : .libc, localeName: try readString()))
     case 142: return .installedExtension(try readString())
+    case 152:
+      return .installedExtension(
+        try readString(), immutable: try readArray { reader throws(CodingError) in try reader.readFixed() })
     case 6: return .partition(try readPartition())
     case 7: return .materializedView(try readViewDefinition(hasNames: false), isPopulated: try readBool())
     case 8: return .domain(try readDomainDescriptor())

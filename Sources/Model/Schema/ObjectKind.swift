@@ -21,7 +21,7 @@ package enum ObjectKind: Sendable {
   case collation(CollationDescriptor)
   case auxiliary(Auxiliary)
   /// Says that a database has the extension of this name, in the descriptor's schema.
-  case installedExtension(String)
+  case installedExtension(String, immutable: [UInt32] = [])
   /// Some of the rows of a partitioned table.
   case partition(Partition)
   case domain(DomainDescriptor)

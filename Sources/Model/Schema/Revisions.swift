@@ -13,8 +13,9 @@ package struct Revisions: Sendable {
     package var time: HybridTime
     /// Of a relation that has changed.
     var readLimits: ReadLimits?
-    /// The version that a step of an index build has given a table, if that is its last change.
-    var buildStep: UInt32?
+    var buildSteps = BuildSteps()
+    /// When the object was created; zero where this replica has not seen that.
+    var birth = HybridTime.zero
 
     package init(version: UInt64, time: HybridTime) {
       self.version = version
@@ -25,6 +26,8 @@ package struct Revisions: Sendable {
   package private(set) var objects = ShardedMap<TableID, Revision>.byID
   /// The latest time of any revision.
   package private(set) var latest = HybridTime.zero
+  /// The latest `birth`.
+  package private(set) var lastBirth = HybridTime.zero
   /// The version of the catalog that last removed an object. It stands for all objects that are gone.
   fileprivate var lastRemoval: UInt64 = 0
   package var rights = RightsHistory()
@@ -39,16 +42,20 @@ package struct Revisions: Sendable {
 
   /// Notes all that follows from one change of an object.
   /// - Parameter committed: the time of the change itself.
+  /// - Parameter isLoaded: whether the object comes from a store, which does not tell when it was created.
   package mutating func note(
-    _ revision: Revision, of id: TableID, from old: TableDescriptor?, to new: TableDescriptor?, committed: HybridTime
+    _ revision: Revision, of id: TableID, from old: TableDescriptor?, to new: TableDescriptor?, committed: HybridTime,
+    isLoaded: Bool = false
   ) {
     var revision = revision
+    revision.birth = objects[id]?.birth ?? (old == nil && !isLoaded ? committed : .zero)
+    lastBirth = max(lastBirth, revision.birth)
     let limits = objects[id]?.readLimits
     if let old, let new, old.isStored {
       revision.readLimits = limits ?? ReadLimits(from: old.version)
       revision.readLimits?.note(from: old, to: new, at: committed)
-      if new.version == old.version { revision.buildStep = objects[id]?.buildStep }
-      if new.isBuildStep(after: old) { revision.buildStep = new.version }
+      revision.buildSteps = objects[id]?.buildSteps ?? BuildSteps()
+      revision.buildSteps.note(from: old, to: new)
     }
     note(revision, of: id, isRemoval: new == nil)
     // Reads go on in the retired relation. The entry goes with that one.
@@ -61,6 +68,22 @@ package struct Revisions: Sendable {
 }
 
 extension CatalogSnapshot {
+  /// The objects that were surely created after a time.
+  package func objects(bornAfter time: HybridTime) -> Set<TableID> {
+    guard time < revisions.lastBirth else { return [] }
+    return Set(tables.values.map(\.id).filter { revisions.objects[$0]?.birth ?? .zero > time })
+  }
+
+  /// A view of the catalog that lacks some objects.
+  package func without(_ ids: some Sequence<TableID>) -> CatalogSnapshot {
+    var rest = tables
+    for id in ids { rest[id] = nil }
+    return CatalogSnapshot(
+      version: version, tables: rest, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
+      retired: retired, drawn: drawn, statistics: statistics, isBalancing: isBalancing, clusterVersion: clusterVersion,
+      revisions: revisions, incomplete: incomplete)
+  }
+
   /// Whether any object may have been dropped after a version of the catalog.
   package func hasRemovedObjects(since version: UInt64) -> Bool { revisions.lastRemoval > version }
 

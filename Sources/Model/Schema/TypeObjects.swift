@@ -32,7 +32,15 @@ extension TableDescriptor {
     return collation
   }
 
-  package var extensionName: String? { if case .installedExtension(let name) = kind { name } else { nil } }
+  package var extensionName: String? { if case .installedExtension(let name, _) = kind { name } else { nil } }
+
+  /// The ids of an extension's stable functions that a superuser has marked as immutable. From cluster version 14 on.
+  package var immutableMembers: [UInt32] { if case .installedExtension(_, let ids) = kind { ids } else { [] } }
+
+  /// Of a function of this extension.
+  package func volatility(of function: BuiltinFunction) -> Volatility {
+    immutableMembers.contains(function.id.rawValue) ? .immutable : function.volatility
+  }
 
   /// Collations and extensions do not share their names with relations, so those of their objects have the kind behind them.
   package static func objectName(ofCollation name: String) -> String { name + collationSuffix }

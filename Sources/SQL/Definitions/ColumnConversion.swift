@@ -43,7 +43,15 @@ struct ColumnConversion {
     self.collation = oid
     var binder = try ExpressionBinder(over: table, clause: "transform expressions", context)
     let own = Expression.column(position, old.type)
-    let source = try using.map { using throws(SQLError) in try binder.bindUnsettled(using) } ?? own
+    let source: Expression
+    do throws(SQLError) {
+      source = try using.map { using throws(SQLError) in try binder.bindUnsettled(using) } ?? own
+    } catch  where error.state == .featureNotSupported {
+      // It calls a function that only the session can run.
+      binder = try ExpressionBinder(over: table, clause: "transform expressions", context)
+      binder.storesRoutines = true
+      source = try using.map { using throws(SQLError) in try binder.bindUnsettled(using) } ?? own
+    }
     try binder.context.requirePrivileges()
     guard binder.parameters.slots.isEmpty else {
       throw .unsupported(

@@ -23,7 +23,7 @@ extension Definer {
       if conversions.contains(where: { $0.position == position && $0.type != table.columns[position].type }) {
         throw SQLError(.featureNotSupported, "cannot alter type of column \"\(name)\" twice")
       }
-      conversion.value = try await folded(conversion.value)
+      if !conversion.value.callsRoutine { conversion.value = try await folded(conversion.value) }
       conversions = conversions.filter { $0.position != position } + [conversion]
     }
     return conversions
@@ -32,11 +32,15 @@ extension Definer {
   func convert(
     _ conversions: [ColumnConversion], of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    if table.primaryKey.hashesTags,
+      conversions.contains(where: { $0.position == table.userKeyPositions[0] && $0.isFarReaching })
+    {
+      throw .unsupported("another type for a column whose tags are hashed")
+    }
     if case .column(let position)? = table.regionalRule?.source,
       conversions.contains(where: { $0.position == position && $0.isFarReaching }),
       let placement = RowPlacement(of: table, in: changes.catalog)
     {
-      if case .prefix = placement { throw .unsupported("another type for the column whose prefixes place the rows") }
       // The rows stay in their regions while the column that places them gets its new values.
       let regional = RegionalDefiner(definer: self)
       try await regional.place(table.id, as: .writer(placement.tablespaces), changes)
@@ -127,11 +131,12 @@ extension Definer {
       retyped.columns[position].isNotNull = false
     }
     let sharding: NewTable.Sharding = table.keyLayout.colocation == nil ? .range(splits: []) : .like(table.id)
-    try await TableRewrite(
+    let values = Dictionary(uniqueKeysWithValues: change.conversions.map { ($0.position, $0.value) })
+    var rewrite = TableRewrite(
       changes: changes, evaluation: executor.evaluation, table: table, hidden: [],
-      replacement: retyped.emptyCopy(in: table.tablespace, sharding, changes.catalog), isMove: true,
-      converted: Dictionary(uniqueKeysWithValues: change.conversions.map { ($0.position, $0.value) })
-    ).run()
+      replacement: retyped.emptyCopy(in: table.tablespace, sharding, changes.catalog), isMove: true, converted: values)
+    if values.values.contains(where: \.callsRoutine) { rewrite.conversion = maker(of: values, in: table, changes) }
+    try await rewrite.run()
     try await changes.redefine(table.id) { change.apply(to: &$0) }
   }
 

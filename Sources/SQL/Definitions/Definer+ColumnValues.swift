@@ -18,8 +18,11 @@ extension Definer {
   func fillColumns(of id: TableID, _ assignments: [Assignment], _ changes: SchemaChanges) async throws(SQLError) {
     let table = try await changes.hold(try changes.table(id))
     if try await changes.isEmpty(table) { return }
-    guard var rewrite = await bulkRewrite(of: table, changes) else {
-      return try await changes.updateAll(of: id, assignments, executor.evaluation)
+    // A routine may read or write the table.
+    guard !assignments.contains(where: \.value.callsRoutine), var rewrite = await bulkRewrite(of: table, changes) else {
+      let values = Dictionary(uniqueKeysWithValues: assignments.map { ($0.column, $0.value) })
+      return try await changes.updateAll(
+        of: id, assignments, executor.evaluation, atGateway: maker(of: values, in: table, changes))
     }
     rewrite.converted = Dictionary(uniqueKeysWithValues: assignments.map { ($0.column, $0.value) })
     try await rewrite.run()
@@ -43,15 +46,23 @@ extension Definer {
         try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column.name)) = DEFAULT")
       }
     }
+    rewrite.completion = maker(of: [:], defaultOf: last, in: table, changes)
+    try await rewrite.run()
+  }
+
+  /// Gives rows new values in some columns at the gateway, where the session runs the routines.
+  /// - Parameter defaulted: the position of a column that gets its default.
+  func maker(
+    of values: [Int: Expression], defaultOf defaulted: Int? = nil, in table: TableDescriptor, _ changes: SchemaChanges
+  ) -> RowConversion {
     let sources = table.columns.enumerated().map {
-      $0 == last ? ColumnSource(defaultOf: $1) : .value(.column($0, $1.type))
+      $0 == defaulted ? ColumnSource(defaultOf: $1) : .value(values[$0] ?? .column($0, $1.type))
     }
     var executor = executor
     executor.transaction = changes.transaction
-    rewrite.completion = { [executor] rows throws(SQLError) in
+    return { [executor] rows throws(SQLError) in
       try await RowMaker(table: table, executor: executor).rows(from: rows, sources)
     }
-    try await rewrite.run()
   }
 
   /// - Returns: nil where the rows have to be updated in place.
@@ -110,7 +121,9 @@ extension SchemaChanges {
     }
   }
 
-  fileprivate func updateAll(of id: TableID, _ assignments: [Assignment], _ evaluation: EvaluationContext)
+  fileprivate func updateAll(
+    of id: TableID, _ assignments: [Assignment], _ evaluation: EvaluationContext, atGateway convert: RowConversion
+  )
     async throws(SQLError)
   {
     guard let transaction else { throw SQLError(.internalError, "rows are written anew without a transaction") }
@@ -122,22 +135,21 @@ extension SchemaChanges {
         mutation: .update(.ranges([table.wholeRange]), filter: nil, assignments),
         returning: nil)
       if table.hasStableChecks { mutation.session = evaluation.session }
-      guard mutation.needsCatalog else {
+      guard mutation.needsCatalog || assignments.contains(where: \.value.callsRoutine) else {
         _ = try await transaction.mutateAlone(mutation, deadline: deadline)
         return
       }
       // No tablet has the catalog. The change keeps other writers away from the table, so the rows need no locks.
-      let (keyValues, values) = (
-        KeyValueTransaction(transaction, deadline: deadline),
-        try RowAssignments(assignments, columnCount: table.columns.count)
-      )
+      let keyValues = KeyValueTransaction(transaction, deadline: deadline)
       let rows = try await keyValues.scan(table.wholeRange, of: table, through: keyValues.mark())
       while let old = try await rows.next() {
         var batch = WriteBatch()
-        batch.put(
-          try old.map { row throws(SQLError) in try values.apply(to: row, seeing: row, evaluation) }, into: table)
+        batch.put(try await convert(old), into: table)
         try await keyValues.write(batch)
       }
     }
   }
 }
+
+/// Makes the rows that a table is to have from those that it has.
+typealias RowConversion = @Sendable ([Row]) async throws(SQLError) -> [Row]

@@ -55,6 +55,9 @@ extension Definer {
     async throws(SQLError)
   {
     var changes = try schemaChanges("ALTER FUNCTION")
+    if (try? function(name)) == nil, let member = try ExtensionMember(name, bindingContext()) {
+      return try await member.alter(change, by: rights, changes)
+    }
     guard let found = try function(name), var function = found.function else { return }
     function.name = change.name ?? function.name
     try apply(change, to: &function)

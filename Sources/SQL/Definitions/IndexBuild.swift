@@ -67,8 +67,10 @@ struct IndexBuild {
     }
     do throws(SQLError) {
       if made.nearest != nil { try await trainBesideWriters(made, of: table.id) }
-      // The second step waits for the transactions that have written under `deleteOnly`, and refuses them from then on.
-      for _ in 1...2 { try await setState(.writeOnly, relation, of: table.id, readableFrom: .zero) }
+      try await setState(.writeOnly, relation, of: table.id, readableFrom: .zero)
+      // This step waits for the transactions that have written under `deleteOnly`, and refuses them from then on. Its time, which no
+      // reader minds yet, tells it from other changes that only raise the table's version.
+      try await setState(.writeOnly, relation, of: table.id, readableFrom: HybridTime(rawValue: 1))
       try await fill(relation, of: table.id)
       try await validate(made, of: table.id)
       activity.advance { $0.phase = .finishing }

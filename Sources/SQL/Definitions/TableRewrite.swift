@@ -26,6 +26,8 @@ struct TableRewrite {
   var isMove = false
   /// New values of columns, by their positions, over the old row.
   var converted: [Int: Expression] = [:]
+  /// Computes these where one calls a routine.
+  var conversion: RowConversion?
   /// Makes the values of a last column that the table has not.
   var rowID: (@Sendable () -> Datum)?
   /// Those that the replacement gets, in the order of their numbers.
@@ -67,7 +69,7 @@ struct TableRewrite {
   }
 
   /// Whether the tablets send the old rows, as they lack the catalog that a conversion needs.
-  private var convertsHere: Bool { converted.values.contains(where: \.needsCatalog) }
+  private var convertsHere: Bool { conversion != nil || converted.values.contains(where: \.needsCatalog) }
 
   private func copyRows(of table: TableDescriptor, to target: TableDescriptor) async throws(SQLError) {
     let projection = convertsHere ? table.columns.enumerated().map { Expression.column($0, $1.type) } : newValues
@@ -162,7 +164,9 @@ struct TableRewrite {
   /// The rows as the replacement has them.
   private func made(of rows: [Row], for target: TableDescriptor) async throws(SQLError) -> [Row] {
     var rows = rows
-    if convertsHere {
+    if let conversion {
+      rows = try await conversion(rows)
+    } else if convertsHere {
       let values = newValues.map { CompiledExpression($0) }
       let context = evaluation.stopping { Task.isCancelled }
       rows = try rows.map { row throws(SQLError) in

@@ -56,7 +56,8 @@ struct BuiltInRoutine {
       all += known.functions.map { function in
         BuiltInRoutine(
           oid: function.id.rawValue, name: function.name, language: "c", kind: function.kind == .aggregate ? "a" : "f",
-          isStrict: function.isStrict, isImmutable: function.volatility == .immutable, result: function.returnType.oid,
+          isStrict: function.isStrict, isImmutable: object.volatility(of: function) == .immutable,
+          result: function.returnType.oid,
           parameters: function.argumentTypes.map { Parameter(type: $0.oid, mode: "IN") }, source: function.name,
           schema: object.schema)
       }

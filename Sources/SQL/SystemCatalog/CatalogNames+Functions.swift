@@ -200,7 +200,7 @@ extension CatalogNames {
     guard arguments.count > 1, case .int4(let number) = arguments[1], number != 0 else {
       let isPretty = arguments.flag(2)
       let table = isPretty ? name(of: index.table.id.rawValue, as: .regclass) : nil
-      return .text(naming(index.definition(isPretty: isPretty, tableName: table, showsHash: !isForDump)))
+      return .text(naming(index.definition(isPretty: isPretty, tableName: table)))
     }
     let columns =
       index.keys.map { key in

@@ -15,18 +15,15 @@ package final class CatalogNames: ObjectNames.Source {
   /// Those that clients can connect to.
   let databases: @Sendable () -> [(oid: UInt32, name: String)]
   package let roles: (current: RoleID, session: RoleID)
-  /// Whether its session is one of `pg_dump`.
-  package let isForDump: Bool
   private let views = VirtualTables.standard
 
   package init(
     catalog: CatalogSnapshot, searchPath: SearchPath, facts: SessionFacts,
-    roles: (current: RoleID, session: RoleID) = (.superuser, .superuser), isForDump: Bool = false,
+    roles: (current: RoleID, session: RoleID) = (.superuser, .superuser),
     databases: @escaping @Sendable () -> [(oid: UInt32, name: String)] = { [] }
   ) {
     self.databases = databases
     self.roles = roles
-    self.isForDump = isForDump
     self.catalog = catalog
     self.searchPath = searchPath
     self.facts = facts
@@ -35,7 +32,7 @@ package final class CatalogNames: ObjectNames.Source {
   /// The same session's names in another catalog.
   package func with(_ other: CatalogSnapshot) -> CatalogNames {
     CatalogNames(
-      catalog: other, searchPath: searchPath, facts: facts, roles: roles, isForDump: isForDump, databases: databases)
+      catalog: other, searchPath: searchPath, facts: facts, roles: roles, databases: databases)
   }
 
   /// The table or partition of an index, a constraint or another part that has no descriptor of its own.

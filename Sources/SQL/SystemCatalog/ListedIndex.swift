@@ -65,14 +65,14 @@ package struct ListedIndex {
     }
   }
 
-  /// As `pg_get_indexdef`. PostgreSQL has no word for the columns that are hashed: they have YugabyteDB's.
+  /// As `pg_get_indexdef`. Programs run that text on PostgreSQL, which has no word for the columns that are hashed. So only the pretty
+  /// form, which psql shows, has YugabyteDB's.
   /// - Parameter tableName: nil for the full one.
-  /// - Parameter showsHash: false for a text that PostgreSQL has to read.
-  package func definition(isPretty: Bool = false, tableName: String? = nil, showsHash: Bool = true) -> String {
+  package func definition(isPretty: Bool = false, tableName: String? = nil) -> String {
     var text = "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(Deparser.quoted(name)) ON "
     if isPartitioned, !isPretty { text += "ONLY " }
     text += tableName ?? "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
-    text += " " + shape(isPretty: isPretty, showsHash: showsHash)
+    text += " " + shape(isPretty: isPretty)
     if let predicate = index?.predicate {
       text += " WHERE \(isPretty ? predicate.sql.pretty : predicate.sql)"
     }
@@ -80,11 +80,11 @@ package struct ListedIndex {
   }
 
   /// From `USING` to the storage parameters.
-  func shape(isPretty: Bool, withOperators: Bool = false, showsHash: Bool = true) -> String {
+  func shape(isPretty: Bool, withOperators: Bool = false) -> String {
     // The user has not asked for the hash of an index in a colocation group.
     let isDeclared =
       index.map { hashColumnCount > 1 || !table.canColocate($0, in: tablespace) } ?? table.keyLayout.declaredKey.isEmpty
-    let hashedCount = showsHash && isDeclared ? hashColumnCount : 0
+    let hashedCount = isPretty && isDeclared ? hashColumnCount : 0
     func shown(_ options: [String]) -> String {
       let pairs = options.map { $0.split(separator: "=", maxSplits: 1).map(String.init) }
       return

@@ -102,7 +102,8 @@ enum TypeObjectCatalog {
   static func functionRows(in catalog: CatalogSnapshot) -> [Row] {
     catalog.installedExtensions.flatMap { object, known in
       known.functions.map { function -> Row in
-        let volatility = function.volatility == .immutable ? "i" : function.volatility == .stable ? "s" : "v"
+        let marked = object.volatility(of: function)
+        let volatility = marked == .immutable ? "i" : marked == .stable ? "s" : "v"
         let arguments = function.argumentTypes.map { Datum.oid($0.oid) }
         let front: Row = [
           .oid(function.id.rawValue), .text(function.name), .oid(13), .text(function.kind == .aggregate ? "a" : "f"),
@@ -177,10 +178,6 @@ extension PredefinedCollation {
     }
     return CollationDescriptor(definition, provider: .icu, localeName: locale ?? "")
   }
-}
-
-extension Extension {
-  var functions: [BuiltinFunction] { FunctionCatalog.functions.filter { oids.contains($0.id.rawValue) } }
 }
 
 extension CatalogSnapshot {

@@ -159,6 +159,7 @@ final class DefinitionReplay {
     let names = "SELECT DISTINCT proname FROM pg_proc"
     let unlisted = Set(try source.server.values(names + " WHERE oid < 16384")).subtracting(try trial.values(names))
     var callers: [String] = []
+    var unbound: [String] = []
     for entry in routines {
       let statement = entry.statements[0]
       let failure = try trial.refusal(
@@ -169,6 +170,7 @@ final class DefinitionReplay {
         findings.refuse("the body of \(entry.object)", feature ?? ImportAdvice.reason(for: failure, kind: entry.kind))
         continue
       }
+      if let failure { unbound.append("\(entry.object): \(failure.message)") }
       if source.release >= 18, !statement.contains(" RETURNS trigger"),
         statement.contains(/(?i)RETURNING\s[^;]*\b(old|new)\./.wordBoundaryKind(.simple))
       {
@@ -185,6 +187,8 @@ final class DefinitionReplay {
     }
     findings.note(
       callers, "These calls would fail, since Apus lacks their functions. Replace them, or define such functions")
+    findings.note(
+      unbound, "These functions fail in Apus with the importing session's search path. Try them after the copy")
   }
 
   /// Apus has some functions of later releases, which its `pg_proc` does not list.

@@ -58,6 +58,22 @@ struct RedisPlacementTests {
     #expect(try scene.run(["DBSIZE", "SET de:a 5", "SET x 6", "MGET de:a x"]) == ["0", "OK", "OK", "5", "6"])
   }
 
+  @Test("yield all members of a collection that takes several pages")
+  func pages() throws {
+    let members = (0..<1_200).map(String.init)
+    try scene.run(["RPUSH de:list \(members.joined(separator: " "))", "SADD de:set \(members.joined(separator: " "))"])
+    #expect(try scene.run(["LRANGE de:list 0 -1"]) == members)
+    #expect(try scene.run(["LPOS de:list 3 RANK -1"]) == ["3"])
+    #expect(try scene.run(["SMEMBERS de:set"]).sorted() == members.sorted())
+  }
+
+  @Test("keep the type of their column")
+  func typeChange() throws {
+    try scene.sql("CREATE TABLE tagged (key bytea PRIMARY KEY) WITH (hash_tags)")
+    #expect(
+      #expect(throws: SQLError.self) { try scene.sql("ALTER TABLE tagged ALTER key TYPE text") }?.state.code == "0A000")
+  }
+
   @Test(
     "refuse a rule that is not clear",
     arguments: [

@@ -30,8 +30,11 @@ struct WriterBesideBuildTests {
     #expect(error?.state.code == "42704")
   }
 
-  @Test("can commit much later, as can one that begins during each further step")
-  func longWriterBesideBuild() throws {
+  @Test("can commit much later, as can one that begins during each further step", arguments: [0, 2])
+  func longWriterBesideBuild(furtherCount: Int) throws {
+    let others = try (0..<furtherCount).map {
+      try OpenSession(on: 2 + $0, of: cluster).start("CREATE INDEX other\($0) ON indexed (v, k)")
+    }
     var open = writer
     for key in 4..<8 {
       cluster.advance(seconds: 12)
@@ -41,7 +44,7 @@ struct WriterBesideBuildTests {
       open = next
     }
     try open.run("COMMIT")
-    _ = try build()
+    for build in others + [build] { _ = try build() }
     #expect(try writer.run("SELECT count(*), cardinality(apus_check('indexed'))::int8 FROM indexed") == "7 0")
   }
 }

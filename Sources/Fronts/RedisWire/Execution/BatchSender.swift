@@ -15,7 +15,8 @@ final class BatchSender: @unchecked Sendable {
 
   /// All clients of a spread batch wait for the locks of one. So it waits for little more than another batch's commit.
   private static var spreadLockMilliseconds: UInt64 { 200 }
-  private static var spreadReadNanoseconds: UInt64 { 500_000_000 }
+  /// So long they wait for one leader.
+  private static var spreadNanoseconds: UInt64 { 500_000_000 }
 
   init(_ services: RedisServices, on loop: any Loop) {
     self.services = services
@@ -76,7 +77,7 @@ final class BatchSender: @unchecked Sendable {
     } else {
       rest = { [self] in try await readAtSnapshot(batch, byNodes: spread, table) }
     }
-    return await loop.value(within: Self.spreadReadNanoseconds, of: rest) ?? batch.jobs.map { _ in Outcome() }
+    return await loop.value(within: Self.spreadNanoseconds, of: rest) ?? batch.jobs.map { _ in Outcome() }
   }
 
   private func readAtSnapshot(_ batch: LeaderBatch, byNodes: SpreadBatch, _ table: KeyTable) async throws -> [Outcome] {
@@ -115,7 +116,8 @@ final class BatchSender: @unchecked Sendable {
         services.counters.add(.batches)
         transaction.beginStatement()
         let write = try request(for: part.batch, table, waits: true, commitsLater: true)
-        let own = try outcomes(in: try await transaction.run(write, deadline: nil)?.returned, of: part.batch, table)
+        let soon = Deadline(nanoseconds: services.runtime.clock.monotonicNanoseconds() + Self.spreadNanoseconds)
+        let own = try outcomes(in: try await transaction.run(write, deadline: soon)?.returned, of: part.batch, table)
         // Keyspace events may have been turned on since the requests were admitted.
         if let turn = own.lazy.compactMap(\.turn).first { services.order.abandon(turn) }
         guard zip(own, part.batch.jobs).allSatisfy({ $0.replies.count == $1.count && $0.messages.isEmpty }) else {
@@ -126,8 +128,9 @@ final class BatchSender: @unchecked Sendable {
       try await transaction.commit(deadline: nil)
       return spread.merged(all)
     } catch {
-      await transaction.rollback()
-      guard (error as? SQLError)?.state == .lockNotAvailable else { throw error }
+      // A tablet that has not answered may hold up the rollback, too.
+      loop.spawn { await transaction.rollback() }
+      guard [.lockNotAvailable, .queryCanceled].contains((error as? SQLError)?.state) else { throw error }
       return batch.jobs.map { _ in Outcome() }
     }
   }

@@ -117,8 +117,7 @@ final class KeyTable: Sendable {
   /// The row with its hidden columns: the number of its partition, and a NULL for each dropped one.
   func padded(_ row: Row) -> Row {
     let missing = relation.columns.count - row.count
-    if missing <= 0 { return row }
-    var whole = row + repeatElement(.null, count: missing)
+    var whole = missing > 0 ? row + repeatElement(.null, count: missing) : row
     if let position = relation.partitionPosition { whole[position] = .int2(partition(of: row.bytes(.key))) }
     return whole
   }

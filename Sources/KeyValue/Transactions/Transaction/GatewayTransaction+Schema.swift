@@ -35,6 +35,9 @@ extension GatewayTransaction {
           newest.view(of: id)
         }
       if let past = options.chosenTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
+      if let imported = options.snapshot, time != nil {
+        view = view.without(tablesAmong: newest.objects(bornAfter: imported))
+      }
       let avoided = newer + state.schema.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
       if !avoided.isEmpty { view = view.avoiding(avoided) }
       state.schema.keep(view)
@@ -57,10 +60,12 @@ extension GatewayTransaction {
   }
 
   /// The time that relations are looked up at which were dropped or emptied since: that of the snapshot. Not where the
-  /// transaction has to be as if it ran when it commits, nor where there are none. A read of the past also needs it where rights have changed.
+  /// transaction has to be as if it ran when it commits, nor where there are none. A read of the past also needs it where rights have changed,
+  /// and an imported snapshot where objects were created.
   private func catalogTime(_ state: State, _ newest: CatalogSnapshot) -> HybridTime? {
     if state.schema.isChanged || !Rule.snapshotsKeepEmptiedTables.holds { return nil }
     if let past = options.chosenTime, past < newest.revisions.rights.lastChange { return past }
+    if let imported = options.snapshot, imported < newest.revisions.lastBirth { return imported }
     let isFixed =
       options.isolation == .repeatableRead || options.isReadOnly && options.isolation > .readCommitted
     return (options.readTime ?? (isFixed ? state.snapshot.time : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }
@@ -455,5 +460,20 @@ extension Gateway {
     TabletDescriptor(
       id: .catalog, table: nil, lower: CatalogRecord.lower, upper: CatalogRecord.upper,
       replicas: services.catalogMembers.map { ReplicaDescriptor(node: $0, replica: UInt64($0.rawValue)) })
+  }
+}
+
+extension CatalogSnapshot {
+  /// A program that copies a database lists the tables of its snapshot, and then reads each. A new table stays where an older
+  /// object has come to need it.
+  fileprivate func without(tablesAmong new: Set<TableID>) -> CatalogSnapshot {
+    var hidden: Set<TableID> = []
+    for id in new where tables[id].map({ $0.isTable && $0.partition == nil }) == true {
+      let dependents = Dependents(of: [id], in: self)
+      let own = dependents.gone.flatMap { [$0] + (tables[$0]?.indexes.map(\.relation) ?? []) }
+      let users = dependents.foreignKeys.map(\.table.id) + dependents.policies.map(\.table.id)
+      if new.isSuperset(of: own + users) { hidden.formUnion(own) }
+    }
+    return hidden.isEmpty ? self : without(hidden)
   }
 }

@@ -8,6 +8,8 @@ package struct Extension: Sendable {
   package let comment: String
   /// The object ids of its types, functions and operators.
   package var oids: Range<UInt32> = 0..<0
+  /// Those of further functions, for which that range had no room.
+  package var laterOIDs: Range<UInt32> = 0..<0
   /// Functions of `pg_catalog` that it also has under its own schema.
   package var aliases: [String] = []
   /// The only schema that it can be in.
@@ -63,6 +65,7 @@ package struct Extension: Sendable {
       comment: "track planning and execution statistics of all SQL statements executed"),
     Extension(
       name: "pgcrypto", version: "1.3", comment: "cryptographic functions", oids: 15_910..<15_920,
+      laterOIDs: 16_300..<16_340,
       aliases: ["gen_random_uuid"]),
     Extension(
       name: "tsm_system_rows", version: "1.0", comment: "TABLESAMPLE method which accepts number of rows as a limit"),
@@ -76,10 +79,14 @@ package struct Extension: Sendable {
 
   package static func named(_ name: String) -> Extension? { all.first { $0.name == name } }
 
+  package var functions: [BuiltinFunction] {
+    FunctionCatalog.functions.filter { oids.contains($0.id.rawValue) || laterOIDs.contains($0.id.rawValue) }
+  }
+
   /// The one that a type, a function or an operator belongs to.
   package static func owning(_ oid: UInt32) -> Extension? {
     let oid = FunctionID(oid).withoutLetters.rawValue
-    return (15_000..<16_384).contains(oid) ? all.first { $0.oids.contains(oid) } : nil
+    return (15_000..<16_384).contains(oid) ? all.first { $0.oids.contains(oid) || $0.laterOIDs.contains(oid) } : nil
   }
 
   /// The one that has a function of this name, perhaps beside those of `pg_catalog`.

@@ -99,6 +99,11 @@ extension ExpressionBinder {
       names.note(arguments: arguments.map(\.type.kind), takenAs: resolved.argumentTypes.map(\.kind), at: call.location)
     }
     let bound = try self.call(resolved, arguments, syntax: call.arguments)
+    if let id = resolved.function, let owner = Extension.owning(id.rawValue),
+      context.catalog.installed(extension: owner.name)?.immutableMembers.contains(id.rawValue) == true
+    {
+      return (resolved, bound.promisedImmutable)
+    }
     guard takesElements, let id = resolved.function, FunctionCatalog.function(id)?.variadicType == .any else {
       return (resolved, bound)
     }

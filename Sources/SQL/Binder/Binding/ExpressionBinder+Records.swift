@@ -65,10 +65,18 @@ extension ExpressionBinder {
     return .when([WhenClause(condition: isAbsent, result: .constant(.null, value.type))], otherwise: value, value.type)
   }
 
-  /// `t.f` as `f(t)`, where the relation has no such column and a user's function has the name (PostgreSQL manual, 8.16.5).
+  /// The built-in functions and aggregates that take one value of any type, a row too.
+  private static let functionsOfRows = Set(
+    FunctionCatalog.functions.filter { function in
+      function.argumentTypes.count == 1
+        && [.any, .anyElement, .anyNonArray, .record].contains(function.argumentTypes[0])
+    }.map(\.name))
+
+  /// `t.f` as `f(t)`, where the relation has no such column and a function takes its rows (PostgreSQL manual, 8.16.5).
   func callOnRow(_ names: [String], at location: Int?) -> FunctionCallSyntax? {
     guard names.count > 1, let name = names.last,
       context.ownFunctions(named: [name]).contains(where: { $0.function?.parameters.first?.type.kind == .record })
+        || Self.functionsOfRows.contains(name)
     else { return nil }
     let relation = Array(names.dropLast())
     guard let scope = try? scopes.scope(named: names[names.count - 2], schema: relation.dropLast().last, at: location),

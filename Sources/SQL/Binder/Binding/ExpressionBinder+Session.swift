@@ -39,6 +39,18 @@ extension ExpressionBinder {
     return followsSettings() ? guardedCall(.fact(.schema), known.type, writtenAs: [known]) : known
   }
 
+  /// `set_limit` of pg_trgm. NULL leaves the setting as it is.
+  private mutating func trigramLimit(_ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+    let limit = try argument(call, 0, .float4)
+    let old = try FunctionCatalog.resolveFunction("show_limit", [])
+    let new = Expression.coalesce([limit, try self.call(old, [], syntax: [])], .float4)
+    let source = SlotSource.setConfig(
+      name: .constant(.text("pg_trgm.similarity_threshold"), .text),
+      value: try coerce(new, to: .text, .explicit, at: call.location), isLocal: .constant(.bool(false), .boolean))
+    let set = try coerce(try slot(source, .text, call), to: .float4, .explicit, at: call.location)
+    return .when([WhenClause(condition: .not(.isNull(limit)), result: set)], otherwise: nil, .float4)
+  }
+
   /// Functions whose value comes from the session; nil for any other name.
   mutating func sessionFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     let count = call.arguments.count
@@ -102,6 +114,7 @@ extension ExpressionBinder {
         name: try argument(call, 0, .text), value: try argument(call, 1, .text),
         isLocal: try argument(call, 2, .boolean))
       return try slot(source, .text, call)
+    case ("set_limit", 1) where context.isOfExtension(call): return try trigramLimit(call)
     case ("current_setting", 1):
       return try slot(.currentSetting(name: try argument(call, 0, .text), missingIsNull: nil), .text, call)
     case ("current_setting", 2):

@@ -14,7 +14,6 @@ final class KnownNames {
     var sessionRole: RoleID
     var path: [String]
     var temporarySchema: String?
-    var isForDump: Bool
   }
 
   private let facts: SessionFacts
@@ -51,7 +50,7 @@ final class KnownNames {
     let names = CatalogNames(
       catalog: catalog,
       searchPath: facts.searchPath(viewer.path, of: viewer.role, temporarySchema: viewer.temporarySchema, in: catalog),
-      facts: facts, roles: (viewer.role, viewer.sessionRole), isForDump: viewer.isForDump
+      facts: facts, roles: (viewer.role, viewer.sessionRole)
     ) { [dataPlane, facts] in ServerCatalog.databases(dataPlane, facts) }
     known = known.suffix(Self.viewersMax - 1) + [(viewer, names)]
     return names

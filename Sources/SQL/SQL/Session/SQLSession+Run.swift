@@ -32,7 +32,7 @@ extension SQLSession {
   var names: CatalogNames {
     let viewer = KnownNames.Viewer(
       role: roleOfExpressions, sessionRole: settings.sessionRole, path: settings.writtenPath,
-      temporarySchema: temporarySchema, isForDump: settings.isOfDump)
+      temporarySchema: temporarySchema)
     return knownNames.names(in: catalog, for: viewer)
   }
 

@@ -200,12 +200,14 @@ extension ClusterTests {
     func snapshots() throws {
       let sessions = try SharedCluster.running().targets.map { try PostgresConnection($0) }
       let (exporter, importer, writer) = (sessions[0], sessions[1], sessions[2])
-      defer { _ = try? writer.execute("DROP TABLE exported") }
+      defer { _ = try? writer.execute("DROP TABLE IF EXISTS exported, exported_late") }
       try writer.execute("CREATE TABLE exported AS SELECT 1 AS n")
       for session in [exporter, importer] { try session.execute("BEGIN ISOLATION LEVEL REPEATABLE READ") }
       let snapshot = try #require(try exporter.execute("SELECT pg_export_snapshot()").rows[0][0])
       try writer.execute("UPDATE exported SET n = 2")
+      try writer.execute("CREATE TABLE exported_late (id serial PRIMARY KEY, n int UNIQUE); TRUNCATE exported_late")
       try importer.execute("SET TRANSACTION SNAPSHOT '\(snapshot)'")
+      #expect(try importer.execute("SELECT relname FROM pg_class WHERE relname ~ '^exported'").rows == [["exported"]])
       for session in [exporter, importer] {
         #expect(try session.execute("TABLE exported").rows == [["1"]])
         try session.execute("COMMIT")

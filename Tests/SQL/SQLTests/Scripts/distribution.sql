@@ -232,7 +232,7 @@ CREATE TABLE
 SELECT objoid::regclass, description, pg_get_indexdef('by_time'::regclass) FROM pg_description WHERE objoid > 16000;
 ----
 objoid:regclass|description:text|pg_get_indexdef:text
-readings|Of devices|CREATE INDEX by_time ON public.readings USING btree (at HASH)
+readings|Of devices|CREATE INDEX by_time ON public.readings USING btree (at)
 SELECT 1
 
 SET application_name = pg_dump; SELECT objoid::regclass, description FROM pg_description WHERE objoid > 16000 ORDER BY objoid; SELECT pg_get_indexdef('by_time'::regclass);
