@@ -51,6 +51,22 @@ struct RedisSpreadTests {
     #expect(scene.count(.transactions) == transactions)
   }
 
+  @Test("reads a pipeline at the nodes that lead its tablets")
+  func spreadLeaders() throws {
+    let scene = try RedisScene()
+    try scene.sql("ALTER TABLE kv0.data SPLIT INTO 6 TABLETS")
+    try scene.sql("ALTER TABLE kv0.data SPLIT INTO 5 TABLETS")
+    scene.cluster.advance(seconds: 2)
+    let leaderCount =
+      Int(try scene.sql("SELECT count(DISTINCT leader) FROM sys.tablets WHERE table_name = 'data'")) ?? 0
+    try #require(leaderCount > 1)
+    try scene.run(Self.keys.map { "SET \($0) \($0)" })
+    let before = (batches: scene.count(.batches), transactions: scene.count(.transactions))
+    #expect(try scene.run(Self.keys.map { "GET \($0)" }, on: 2) == Self.keys)
+    #expect(scene.count(.batches) == before.batches + leaderCount)
+    #expect(scene.count(.transactions) == before.transactions)
+  }
+
   @Test("shows no later write of a pipeline that waits for a lock, and holds up no other one")
   func lockedKey() throws {
     let scene = try splitScene()

@@ -67,41 +67,45 @@ final class BatchSender: @unchecked Sendable {
   /// Each node that leads some of the tablets gets one part, and all read as of one time.
   /// - Returns: no replies at all where that takes long, as behind a large commit.
   nonisolated(nonsending) func read(spread batch: LeaderBatch, _ table: KeyTable) async throws -> [Outcome] {
-    let catalog = services.plane.catalog
-    let spread = try SpreadBatch(batch, in: table, catalog.map) { catalog.tablets[$0].flatMap(services.likelyLeader) }
+    let tablets = table.tablets.parts(of: table.relation.wholeRange).map(\.tablet)
     let rest: @Sendable () async throws -> [Outcome]
-    if spread.parts.count == 1 {
-      let answer = services.plane.run(read(of: spread.parts[0], table), deadline: nil)
-      rest = { [self] in try outcomes(in: [try await answer.awaitedRows], of: spread, table) }
+    if let first = tablets.first, Set(tablets.map(leader)).count == 1 {
+      let answer = services.plane.run(read(batch, table, spreadFrom: first), deadline: nil)
+      rest = { [self] in try outcomes(in: try await answer.awaitedRows, of: batch, table) }
       guard case .waits = answer else { return try await rest() }
     } else {
-      rest = { [self] in try await readAtSnapshot(batch, byNodes: spread, table) }
+      rest = { [self] in try await readAtSnapshot(batch, table) }
     }
     return await loop.value(within: Self.spreadNanoseconds, of: rest) ?? batch.jobs.map { _ in Outcome() }
   }
 
-  private func readAtSnapshot(_ batch: LeaderBatch, byNodes: SpreadBatch, _ table: KeyTable) async throws -> [Outcome] {
+  private func leader(of tablet: TabletID) -> NodeID? {
+    services.plane.catalog.tablets[tablet].flatMap(services.likelyLeader)
+  }
+
+  private func readAtSnapshot(_ batch: LeaderBatch, _ table: KeyTable) async throws -> [Outcome] {
     let snapshot = services.plane.begin(TransactionOptions(isolation: .repeatableRead, isReadOnly: true))
     defer { loop.spawn { await snapshot.rollback() } }
     let isRegional = try await snapshot.fixSnapshot { table.ranges(around: batch.jobs.joined().compactMap(\.firstKey)) }
     // With such a snapshot, a request reads only one tablet.
-    let spread = isRegional ? try SpreadBatch(batch, in: table, services.plane.catalog.map) { $0 } : byNodes
+    let tablets = services.plane.catalog.map
+    let spread =
+      isRegional
+      ? try SpreadBatch(batch, in: table, tablets) { $0 } : try SpreadBatch(batch, in: table, tablets, by: leader)
     let tasks = spread.parts.map { part in
-      let answer = snapshot.run(read(of: part, table), deadline: nil)
+      let answer = snapshot.run(read(part.batch, table, spreadFrom: part.tablet), deadline: nil)
       return Task(executorPreference: loop) { try await answer.awaitedRows }
     }
-    var answers: [[Row]?] = []
-    for task in tasks { answers.append(try? await task.valueOrCancellation()) }
-    return try outcomes(in: answers, of: spread, table)
+    var all: [[Outcome]] = []
+    for (task, part) in zip(tasks, spread.parts) {
+      all.append(try outcomes(in: try? await task.valueOrCancellation(), of: part.batch, table))
+    }
+    return spread.merged(all)
   }
 
-  private func read(of part: SpreadBatch.Part, _ table: KeyTable) -> LeaderRead {
+  private func read(_ batch: LeaderBatch, _ table: KeyTable, spreadFrom tablet: TabletID) -> LeaderRead {
     services.counters.add(.batches)
-    return plan(for: table).read(part.batch, in: part.tablet, isSpread: true)
-  }
-
-  private func outcomes(in answers: [[Row]?], of spread: SpreadBatch, _ table: KeyTable) throws -> [Outcome] {
-    spread.merged(try zip(answers, spread.parts).map { try outcomes(in: $0, of: $1.batch, table) })
+    return plan(for: table).read(batch, in: tablet, isSpread: true)
   }
 
   /// The parts are one transaction, so no client sees a later request of a job without an earlier one. They take their locks in key
