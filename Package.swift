@@ -108,6 +108,7 @@ let libraries: [Target] = [
   library("CLibSSL", pkgConfig: "libssl", package: "libssl-dev"),
   library("CCrypt", pkgConfig: "libxcrypt", package: "libcrypt-dev"),
   library("CZstd", pkgConfig: "libzstd", package: "libzstd-dev"),
+  library("CZlib", package: "zlib1g-dev"),
   .systemLibrary(name: "CFloatText", path: "Sources/Base/C/CFloatText"),
   library("CCurl", pkgConfig: "libcurl", package: "libcurl4-openssl-dev"),
   // RocksDB is linked statically: as a shared library it pays for each inner call and thread-local counter, a fifth of a scan.
@@ -224,8 +225,8 @@ let modules: [Target] = [
   module(
     "SQL/Functions",
     [
-      "CCrypt", "CICU", "COpenSSL", "CStemmer", "CVectors", "Coding", "Encodings", "Executor", "Expressions", "Mutants",
-      "Plan", "Values",
+      "CCrypt", "CICU", "CLibSSL", "COpenSSL", "CStemmer", "CVectors", "CZlib", "Coding", "Encodings", "Executor",
+      "Expressions", "Mutants", "Plan", "Values",
     ]),
   module(
     "SQL/Explain",

@@ -8,6 +8,7 @@ package func makeLibrary() -> FunctionLibrary {
     BuiltinFunction.ofExtensions, BuiltinFunction.ofJSONRecords, BuiltinFunction.ofPasswords,
     SearchExtensions.functions,
     BuiltinFunction.ofFuzzyMatching,
+    CipherFunction.all.map(\.signature),
   ].flatMap { $0 }
   library.operators = SearchExtensions.operators
   library.defineIntegerArithmetic()
@@ -28,6 +29,7 @@ package func makeLibrary() -> FunctionLibrary {
   library.defineRangeFunctions()
   library.defineExtensionFunctions()
   library.definePasswordHashes()
+  library.defineCipherFunctions()
   library.defineHashFunctions()
   library.defineNormalForms()
   library.defineFuzzyMatching()

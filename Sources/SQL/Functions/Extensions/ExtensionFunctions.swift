@@ -1,8 +1,7 @@
 import Expressions
 import Values
 
-/// The functions of PostgreSQL's extensions `pgcrypto` and `uuid-ossp` that are built in here. What `pgcrypto` has for
-/// ciphers and PGP is not.
+/// The functions of `uuid-ossp`, and those of `pgcrypto` for digests and random bytes.
 extension BuiltinFunction {
   static let ofExtensions: [FunctionSignature] = {
     func make(
@@ -132,7 +131,7 @@ extension Digest {
 
 extension Datum {
   /// The bytes of a text or of a bytea.
-  fileprivate func contents() throws(SQLError) -> [UInt8] {
+  func contents() throws(SQLError) -> [UInt8] {
     if case .text(let text) = self { return Array(text.utf8) }
     return try byteArray()
   }

@@ -34,7 +34,7 @@ private enum ByteEncoding {
 private let base64Digits = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
 
 /// Lines of 76 characters, as MIME has them.
-private func encodeBase64(_ bytes: [UInt8]) -> String {
+func encodeBase64(_ bytes: [UInt8]) -> String {
   var out: [UInt8] = []
   var column = 0
   for start in stride(from: 0, to: bytes.count, by: 3) {
@@ -52,7 +52,7 @@ private func encodeBase64(_ bytes: [UInt8]) -> String {
   return String(decoding: out, as: UTF8.self)
 }
 
-private func decodeBase64(_ text: String) throws(SQLError) -> [UInt8] {
+func decodeBase64(_ text: String) throws(SQLError) -> [UInt8] {
   var (out, group, count, padding) = ([UInt8](), UInt32(0), 0, 0)
   for byte in text.utf8 {
     switch byte {

@@ -1,0 +1,81 @@
+-- The ciphers and the PGP functions of pgcrypto.
+SELECT encrypt('a', 'k', 'aes') -- fails
+CREATE EXTENSION pgcrypto
+SELECT type, size, encrypt('Some text of more than one block', substr('0123456789abcdefghijklmnopqrstuvwxyz'::bytea, 1, size), type) FROM unnest('{aes,AES-ECB,rijndael-cbc/pad:none,3des,3des-ecb//pad:pkcs}'::text[]) type, unnest('{0,3,16,17,24,25,36}'::int[]) size
+SELECT type, encrypt_iv('swift', 'key', iv, type), decrypt_iv(encrypt_iv('swift', 'key', iv, type), 'key', iv, type) FROM unnest('{aes,aes-ecb,3des}'::text[]) type, unnest('{"",abc,0123456789abcdefghij}'::bytea[]) iv
+SELECT encrypt('', 'k', 'aes'), encrypt('', '', 'aes/pad:none'), decrypt(encrypt('', 'k', 'aes'), 'k', 'aes'), encrypt(NULL, 'k', 'aes')
+SELECT encrypt('a', 'k', 'rot13') -- fails
+SELECT encrypt('a', 'k', 'aes-cfb') -- fails
+SELECT encrypt('a', 'k', 'aes/pad:zero') -- fails
+SELECT encrypt('a', 'k', 'aes/size:1') -- fails
+SELECT encrypt('a', 'k', 'aes/pad') -- fails
+SELECT encrypt('a', 'k', 'aes/pad:none') -- fails
+SELECT encrypt('a', 'k', 'bf') -- fails
+SELECT encrypt('a', 'k', 'cast5') -- fails
+SELECT decrypt('', 'k', 'aes') -- fails
+SELECT decrypt('abc', 'k', 'aes') -- fails
+SELECT decrypt(encrypt('a', 'k', 'aes'), 'other', 'aes') -- fails
+-- Armor.
+SELECT armor(data), dearmor(armor(data)) = data FROM unnest('{0,1,2,56,57,58,200}'::int[]) size, decode(repeat('fe', size), 'hex') data
+SELECT armor('swift', '{Version,Comment}', '{1,"a: b"}'), armor('swift', '{}', '{}')
+SELECT dearmor(E'Dear all,\n' || replace(armor('swift', '{Comment}', '{a=b}'), E'\n', E'\r\n') || 'Regards')
+SELECT armor('a', '{"a: b"}', '{c}') -- fails
+SELECT armor('a', '{a}', '{é}') -- fails
+SELECT armor('a', '{a}', ARRAY[E'b\n']) -- fails
+SELECT armor('a', '{NULL}', '{b}') -- fails
+SELECT armor('a', '{a}', '{b,c}') -- fails
+SELECT armor('a', '{{a}}', '{{b}}') -- fails
+SELECT dearmor('') -- fails
+SELECT dearmor(replace(armor('a'), 'YQ', 'Yg')) -- fails
+SELECT dearmor(left(armor('a'), -3)) -- fails
+-- PostgreSQL has encrypted these messages.
+CREATE TABLE messages (options text, message bytea)
+INSERT INTO messages VALUES ('', decode('ww0EBwMC65yGBm2CqaN00kIBfT5tQ5sp1n1HscsjXjl3KQEipDwDqeMiZczab5+wzYEdbNXxmH/X0Y8SDVEtSrfGT+AgyIqWSV9gbdD+boTdZtU=', 'base64'))
+INSERT INTO messages VALUES ('cipher-algo=aes192, s2k-mode=0', decode('wwQECAAC0kIBGuvCD2bo+U/XZVMKrfdKi5BVupkakvc2pwjXFum+/bLAah+gXpOk5NpUT/jSw+d8pZ0qRyOHqkuvuYDxjAK7Ghc=', 'base64'))
+INSERT INTO messages VALUES ('cipher-algo=aes256, s2k-mode=1, s2k-digest-algo=md5', decode('wwwECQEBqxKq3fEHrwjSQgHMI1LGHjUGVowsmKk+ynod5FR1/kPpT57B660tsqQ03xFvbFsixiLVqDIuix4Zh2uJpkB9jZtZG4VqHpj0H0WU4g==', 'base64'))
+INSERT INTO messages VALUES ('cipher-algo=3des, disable-mdc=1', decode('ww0EAgMCqqajGOxOJkV0ySPfh9i6Ow0GI+uc/68N1j9MyKaagFD/jLelS3FDJajnuSeSuw==', 'base64'))
+INSERT INTO messages VALUES ('disable-mdc=1, compress-algo=1', decode('ww0EBwMCmeHoh52R6FBxyTByBz4IL21/oj70MWLQ2OnZEVBgWcspsY3LHdiNS7Ux+QiG7LJVshU5GwF3nLG+0B8=', 'base64'))
+INSERT INTO messages VALUES ('compress-algo=2, unicode-mode=1', decode('ww0EBwMCkg4kTk5OM0F80k0B8evhwfI54wy/xXKs2x9dyxo+BtGKHBF+8E4TZM0kfqltw93gN0sVY4wklZjopH9wkVg8SfyZsHyAS1rMNwUekq4BeuWl89YIJo9xOA==', 'base64'))
+INSERT INTO messages VALUES ('sess-key=1, s2k-cipher-algo=aes256, s2k-count=1024', decode('wx4ECQMCJov4HrpkZIoA/Gxl0G9YOtTIZwb5o6Tl/+TSQgH5Ys1qaX+/p5PhWvdE/BqPFcIvrWmT3XaRwgYr5ul+4tdOcM/096WZoc1TW/z0OV3TSdQWLOOKsf3kknQArFRdCQ==', 'base64'))
+INSERT INTO messages VALUES ('convert-crlf=1, s2k-digest-algo=sha512', decode('ww0EBwMK0DOrCr2J8eVy0kMBJXahe++WOozq1x6leSO8n6aLG/+PE5IC9s3Uw4SypILEJY53jdJIOpfIzcv92605m/MMOuBA67Pyq5tvzkQc6YyQ', 'base64'))
+SELECT options, pgp_sym_decrypt(message, 'key'), pgp_sym_decrypt(message, 'key', options), pgp_sym_decrypt_bytea(message, 'key', options), pgp_key_id(message) FROM messages
+SELECT options, size, md5(pgp_sym_decrypt(pgp_sym_encrypt(repeat(E'é\n', size), 'key', options), 'key', options)) FROM messages, unnest('{0,62,3000,20000}'::int[]) size
+SELECT size, length(pgp_sym_encrypt_bytea(data, 'key')), pgp_sym_decrypt_bytea(pgp_sym_encrypt_bytea(data, 'key'), 'key') = data FROM unnest('{185,186,8377,8378,16378,40000}'::int[]) size, decode(repeat('00', size), 'hex') data
+SELECT count(DISTINCT pgp_sym_encrypt('a', 'key')) FROM messages
+SELECT length(pgp_sym_encrypt('a', 'key', ' Sess-Key = 1 ,S2K-MODE=1,'))
+SELECT pgp_sym_decrypt(message, 'other') FROM messages WHERE options = '' -- fails
+SELECT pgp_sym_decrypt(set_bit(message, 400, 1 - get_bit(message, 400)), 'key') FROM messages WHERE options = '' -- fails
+SELECT pgp_sym_decrypt(substr(message, 1, length(message) - 1), 'key') FROM messages WHERE options = '' -- fails
+SELECT pgp_sym_decrypt(message || message, 'key') FROM messages WHERE options = '' -- fails
+SELECT pgp_sym_decrypt(pgp_sym_encrypt_bytea('a', 'key'), 'key') -- fails
+SELECT pgp_sym_decrypt('', 'key') -- fails
+SELECT pgp_sym_encrypt('a', '') -- fails
+SELECT pgp_key_id('') -- fails
+SELECT pgp_sym_encrypt('a', 'key', 'colour=1') -- fails
+SELECT pgp_sym_encrypt('a', 'key', 'sess-key') -- fails
+SELECT pgp_sym_encrypt('a', 'key', 'cipher-algo=twofish') -- fails
+SELECT pgp_sym_encrypt('a', 'key', 's2k-digest-algo=crc') -- fails
+SELECT pgp_sym_encrypt('a', 'key', 's2k-mode=2') -- fails
+SELECT pgp_sym_encrypt('a', 'key', 's2k-count=65011713') -- fails
+SELECT pgp_sym_encrypt('a', 'key', 'compress-algo=3') -- fails
+SELECT pgp_sym_encrypt('a', 'key', 'compress-level=10') -- fails
+-- GnuPG has made these messages and keys.
+SELECT pgp_sym_decrypt(decode('jA0ECQMCCGZDiR1y4jZg0o8B1j6WzH8mEpEL7uqjmqnEPPhQtOh1QNUDfH4lsoiFtdI7I0EC7rkTWajkfvBT5MjWrAF/3oYd8joddapOoH/NwGVJuwGfPVnumhwXAUxs1epaya7JBZQA15LZIC5CJGHT5P+o2Z7DKvCmW7m2VjMLiPPwkrL0VJgWAaI0lSeQ/vhjS3+fcJIf/ZTuJ6X5bw==', 'base64'), 'key', 'convert-crlf=1')
+SELECT pgp_sym_decrypt(decode('jA0ECQMC4RF5dkTYIOVg0pMBEd0qPgAovaKsbv7KqW8et9/KUILnFyCBNld4yd8euiHWq2NgtfZYvsIpuJ1o4cy/eoJ3hmQX6+MF6gEr6EPkElwLUVf2haIPgExQkKMgnvRljceStWYw6OdgXSXh4NJWKHr5TXelMYxiRt2eWAdJpWqUblMZaUcgBIYnxC7F9GbRAiRZpYg7HTOek3e6dcLkwKs=', 'base64'), 'key') -- fails
+CREATE TABLE keys (name text, public bytea, secret bytea, password text, message bytea)
+INSERT INTO keys VALUES ('open', decode('mI0Ea0DrRQEEAKQvBe9zI3QT/wXSKdj13knBy+IQHzfXusIQcXsJ+eLagh627AAk1Wy72qB2/CQP/m6A3zpw1x6RltAMG7Mpr8cOmlH1FWxQuLw0jv3C1fu6NtWXJqoxclnhk/A6piazEizEdgyuUrUEJs6sf6S+UbEosulbDeRv0Y7EwJBLS1mnABEBAAG0FXJzYSA8cnNhQGV4YW1wbGUuY29tPojOBBMBCgA4FiEEH/O6/jJF+nZ8fIQHb1tgw+zuOCkFAmtA60UCGwMFCwkIBwIGFQoJCAsCBBYCAwECHgECF4AACgkQb1tgw+zuOCnxSwQAlWIs6LP5Q05Ygn2LSdXUawlHMziHX4VbUhKaKNvCq5qRlO/p4nj5i6e9E4BaBEjkdNNjAnLpC0vqPGEmY6LxYznqmUn2+By/4iAGGJ9sRnXYbDzNUcvR1zcFWGnVl/z0IPSeOTJEya5YGi9QenW+6PxZJZcWZhVsI/pZoVCifqS4jQRrQOtFAQQA0QqNLqvLT09OtSIpvIvhwA6JITaRk8Da5twTsTfJGtEYux29pHe0X/xqfAlvfKlyc3AVWnUejcvuencY+Ojy5pZC3561r1xCYcKg7V6oDXuSBODdrOjDm+UjChCuT24h8BKNBIvktLreskWh34pxzC9ZcusBJSmztGDTrWjTvCcAEQEAAYi2BBgBCgAgFiEEH/O6/jJF+nZ8fIQHb1tgw+zuOCkFAmtA60UCGwwACgkQb1tgw+zuOCnjUwP/YUNAky/Qsiyzj5aR4HqQvMebtNUHhqae9v4i3GZcZn7C63BKpKBw8I6AIiv3r12vDg/+n49fHq34nYrSiULmbxPXEUNULSEveTF1m8ZP7xCBMu0IUFunw+ogkQ27BTw8MHRoK+EOuDDdl+d/YlHPY2dMZYyvZ1pmzIgbSFVTT1M=', 'base64'), decode('lQHYBGtA60UBBACkLwXvcyN0E/8F0inY9d5JwcviEB8317rCEHF7Cfni2oIetuwAJNVsu9qgdvwkD/5ugN86cNcekZbQDBuzKa/HDppR9RVsULi8NI79wtX7ujbVlyaqMXJZ4ZPwOqYmsxIsxHYMrlK1BCbOrH+kvlGxKLLpWw3kb9GOxMCQS0tZpwARAQABAAP9HWW4C9hTXEjqTEoFqS3Y59712Rvm4xJTA8V69DtkjVxvmP1Kw3nU5xu5uSqk2fYtKe8USTwEIJqT5NuOKCXKLbI/1Jx7LVm3PpxLMslGoYzdEhNiYW78gm+A6GWc0g3q5lwp8xZYTkmPui1zjc9FDuYzBT/pYbzyW6judZLOe+kCAMm6jqZyCjskrC5UBYJibiDxpYgIJj33eUsp2WhR/Oz97X0aOYVK+WyyI69w5xKUf5OyX3eVvYBEFwknwwXu6PkCANBaqp2VhdI9vYxOCQHMLzkGutTqP4zFfWEDIXIPlLXs4pH5PmP1JITFHsMev4dwqM/UqvD4eHoSP6BpWhZmn58B/1K4JGW+/xrnUK5jjFYSvK5Vq1amXFmErGegRdBVb8cJ3XefltEKZLHBs4TEfCAEmbFGy87YQSJKJ3e9CHx1lNaiH7QVcnNhIDxyc2FAZXhhbXBsZS5jb20+iM4EEwEKADgWIQQf87r+MkX6dnx8hAdvW2DD7O44KQUCa0DrRQIbAwULCQgHAgYVCgkICwIEFgIDAQIeAQIXgAAKCRBvW2DD7O44KfFLBACVYizos/lDTliCfYtJ1dRrCUczOIdfhVtSEpoo28KrmpGU7+niePmLp70TgFoESOR002MCcukLS+o8YSZjovFjOeqZSfb4HL/iIAYYn2xGddhsPM1Ry9HXNwVYadWX/PQg9J45MkTJrlgaL1B6db7o/FkllxZmFWwj+lmhUKJ+pJ0B2ARrQOtFAQQA0QqNLqvLT09OtSIpvIvhwA6JITaRk8Da5twTsTfJGtEYux29pHe0X/xqfAlvfKlyc3AVWnUejcvuencY+Ojy5pZC3561r1xCYcKg7V6oDXuSBODdrOjDm+UjChCuT24h8BKNBIvktLreskWh34pxzC9ZcusBJSmztGDTrWjTvCcAEQEAAQAD/2N774veE4B3oGAg1ZcXRUVHRajKVQbp2ePTqgWFpI5AI9JtSYMbuvqRYMYOIYJFDCR3G5p0salO+/xJcNeI2YvahfjN/xMpbC4HCa+O087nFmyI25dd4jWuGGaMeJ6Obbft9ozw6EvIkrZGxvN1GaLCRYmroR9h2/T57e4SPBAlAgDhlIAVXJX3MVKeafgMz5Om8y3KlyvNl331KIOmh+y10RX0M8ZtX5C/N0Ihs4pPEkDe/jgum+pHgq26dX8lmsSjAgDtOxhDeJ2/PnHxMVOufkcKfYLTnCGclNdE4mzuIaZCGoEwTKcMmrrXTSTvhp25PY51UXNBC3sRxRXaEOlgY16tAgCgY9G7r/gHI+dF5A4e7PzvekDKMNuXkSBClVpMxOpdem0wb5UjTQpKq1LQISpfVK2JGt6PRcF0apyoNEcatW8ModGItgQYAQoAIBYhBB/zuv4yRfp2fHyEB29bYMPs7jgpBQJrQOtFAhsMAAoJEG9bYMPs7jgp41MD/2FDQJMv0LIss4+WkeB6kLzHm7TVB4amnvb+ItxmXGZ+wutwSqSgcPCOgCIr969drw4P/p+PXx6t+J2K0olC5m8T1xFDVC0hL3kxdZvGT+8QgTLtCFBbp8PqIJENuwU8PDB0aCvhDrgw3Zfnf2JRz2NnTGWMr2daZsyIG0hVU09T', 'base64'), '', decode('wYwDMfLNJ8fAv4YBA/9h/CrZkaUMwawBN3Ui0tIiooL58taOkjYv7EMJWEZ/LRN8Rvq6jNlJd9t1UHb1/VIeZLbCEuAIpYYZRR0HAkktUrz9dIMHFA4KacIFXse+1vnsQqInITnuO6VrsEUmgKm6uD0iue3h+dkEtKbJTh+r5d8Jr2Oh5P+sQl6W/XqeRdI2ATAwPzGBtu2ClBbVWl7UiHjZv9kwj6LZGsBARyi/c4uHo/Q/FRDZ/BS4zeMqKFBWCWJ7sdBY', 'base64'))
+INSERT INTO keys VALUES ('locked', decode('mI0Ea0DrRQEEAMHme5ZsHGtafeOKYhETc3tyqKYc6cOqbEa876QvGFBnZ9s0md5fbXAG36/g/mX8ir58JNPZ3Lmf7uZmxYqgUJ1ZWKZ+qI59Ym5lqxavKCkR3t14s2UEcOXVcikZ+spUsqKSe4ZN48Fpj1QhDpmvDGoovy4qzEB9VKCw7NviWbo1ABEBAAG0F3JzYXAgPHJzYXBAZXhhbXBsZS5jb20+iM4EEwEKADgWIQRAnu2LrGZo12cUq+gJtmRKPFXiEgUCa0DrRQIbAwULCQgHAgYVCgkICwIEFgIDAQIeAQIXgAAKCRAJtmRKPFXiEiGdA/9a3dfWIUebhPZTl+Wch8YYaqqIaU0akYrElUh8Y5FkA8GnPPVJZ5RWWdrGTmAjRr7tYsnNb6giSx8gm5rIJhcFr7E7AzZol04+RZJHCx2q2NHlor1+xvGTtI3UVw39VsfW4riLPj3JGIIUaceDuJgH9oxeP6KTCj+JaXvyPEUDm7kBDQRrQOtFAQgA5oU9oxidQh2NrHQUBhZd56d8jxL/5MLogKCJ/4WrvtCnR13CWT3sYpKPnEHW1rgTRcr5Az97Ts4VndLT925omVgSGdBAvY0BE1KvPB/IhiP2ARCXzASz25EMy4dz3q3PyT63+G0kTN1GKvJLy2VUotkYmu7tv58BJ3tZiomSIBctq2rAIQjzdlCoQccZ1aG510EDlecbh74yZWx6aePpfDWCRU9PrNz2iE13ibK5FU1PHWSIq6i1p1pPKsoSK9p6jLxlIttOL0n1mexPL5DGK12/5CXYLy8Zi3ie9/bWzXB40NlKNqTSBAuec24zwbR+VXizBph2p9my1m6XOKHr/wARAQABiLYEGAEKACAWIQRAnu2LrGZo12cUq+gJtmRKPFXiEgUCa0DrRQIbDAAKCRAJtmRKPFXiEt5PBACRBxr/6hTUAg+3yA88Ao61S41bg9mvdN/X0QwVDX0lSX2ZEOYanGACUi1N/Km7BAcJc6iR+ky73QTIkRS05i9cePHYLUDhvdquZrjzOTiq2hbb4qmbuHCr1qVdPSC9iPTFAhN1uMrTkJHowphvSy5GNOzzuvbpyQxzTIKTslEN5w==', 'base64'), decode('lQIGBGtA60UBBADB5nuWbBxrWn3jimIRE3N7cqimHOnDqmxGvO+kLxhQZ2fbNJneX21wBt+v4P5l/Iq+fCTT2dy5n+7mZsWKoFCdWVimfqiOfWJuZasWrygpEd7deLNlBHDl1XIpGfrKVLKiknuGTePBaY9UIQ6ZrwxqKL8uKsxAfVSgsOzb4lm6NQARAQAB/gcDApqIdEB+DkvQYLRjPdIhf4otogHegFmr1WqNepBvRbA0Kk5UACe4U2yLLE+t3t4c/FTHPnC5CBE3x3NfrBT9EFGeoiNjyihnvdgLI3vBBt0bOop09LGjVCUw06JxLRZ/CxYQcBjlQH5upI8amxa9ARsVD+3Twx+Afw4900/omoUgfJSq1mTYJvOhgAeVp4B53I/35viAf3vxXICEmNig53fBIubj66gKYRbO1BaGEvbQOptkid/ToPd5hInoU1/Pj81Z3WQ8sD6dODLIo+hwUPlCLtRYKaTLRVusJdaS5IQUggk4VK4F8sL4tsXYgPfstFh+kR7UyAOomyK2+otKLLiFvovL/NRkAn2Qkm1SXuWxeYopjq2yRCHcKjHFMlfoRw2PQGQ8LKxJavVWp3t0WQaz5yI9HkyW6Ti4ADmya0ANLdacEMpRKMPuycknJhNjFOTVVtVcqbH9r5vaGkAw0fbu8VCLfqOG+YzxLATSR9ZfbCiAeaC0F3JzYXAgPHJzYXBAZXhhbXBsZS5jb20+iM4EEwEKADgWIQRAnu2LrGZo12cUq+gJtmRKPFXiEgUCa0DrRQIbAwULCQgHAgYVCgkICwIEFgIDAQIeAQIXgAAKCRAJtmRKPFXiEiGdA/9a3dfWIUebhPZTl+Wch8YYaqqIaU0akYrElUh8Y5FkA8GnPPVJZ5RWWdrGTmAjRr7tYsnNb6giSx8gm5rIJhcFr7E7AzZol04+RZJHCx2q2NHlor1+xvGTtI3UVw39VsfW4riLPj3JGIIUaceDuJgH9oxeP6KTCj+JaXvyPEUDm50DxgRrQOtFAQgA5oU9oxidQh2NrHQUBhZd56d8jxL/5MLogKCJ/4WrvtCnR13CWT3sYpKPnEHW1rgTRcr5Az97Ts4VndLT925omVgSGdBAvY0BE1KvPB/IhiP2ARCXzASz25EMy4dz3q3PyT63+G0kTN1GKvJLy2VUotkYmu7tv58BJ3tZiomSIBctq2rAIQjzdlCoQccZ1aG510EDlecbh74yZWx6aePpfDWCRU9PrNz2iE13ibK5FU1PHWSIq6i1p1pPKsoSK9p6jLxlIttOL0n1mexPL5DGK12/5CXYLy8Zi3ie9/bWzXB40NlKNqTSBAuec24zwbR+VXizBph2p9my1m6XOKHr/wARAQAB/gcDAuRef3sp2NJAYM58SV5zdvPeq8+L099HgKQLVFxt2oRuIGk5hkUTPGrrEwJgV+/nVpNZkIDiJc5z9kLhTPWOyd49FT56ETYYWWxuJTEH2tmBp9y8gRUg0+OMbssUJD2jc/6qdRucBqIcM/GIJQgpYMSPA3WVCb3dQ+QYuMGeo60HybzddhsxBGt2I0nkM8sE6I/oICrMUdhkAi11bMR6QS3xchxL60Q5VWp1VbOEZ+IaI+oibb2AVs00O1/FMpoSulZOwstmStQnsAYktR/24/wECcC1lgGWcsVvB/qp8Lvig5zKQole5SN+hRCKqhOGJvWfz65gyrApHx5xDOZ/ajUV5vF7SdrNHMizY566ZRkDaP+oZ0bULVpObWlCywV7urNjRdnjBvRFVW6iR3NezgV64jOpKhqRkuG7vB7hzH7H1SP2OKVkIAXQBEw0AArkx2Ui9rAJkiaL3cJme9BttTn/Sn/Sdw+2g4s4Q1xUr3TONUaF1vD6uuNfi6aK/ZCET35bgbhKE18R3TqzMD2r3qh04Brj+1Sl6PU5v2Urt+FgU11PIQoZX3tdxyQAMlQ4hKCXWJWbQem3AqqPdhSb8qXUljIU9oYmrKJvzqu42FqymZ+7EmhPpMR6N+Iu4lxGe2Nmc07/XbOOptFzP1rp9ZnLYkfPASUI+J7iIAG3Oqu6JQ5dhC1Ky4vRa+m4+lq1X7tm7gYQbXHf1oQEAVM/HV40hDiIFKpR9GqDUJSINEjmBqIg01L5NgpKAIUh01a0P7GiJj/ZN3ZBGrKBmp5I+20PePSl+CvENdT7K6Hc8Ol046m0gmlitTjXYUIF5C6VZUD85mK8Vo6YhD7wFxbft3AAPJjnm8CuPbmCkzQvpNwYXkF63avETnbJC51+qEuDd3emh4ZqoMj0lQandT3bQSJH8BE9eoi2BBgBCgAgFiEEQJ7ti6xmaNdnFKvoCbZkSjxV4hIFAmtA60UCGwwACgkQCbZkSjxV4hLeTwQAkQca/+oU1AIPt8gPPAKOtUuNW4PZr3Tf19EMFQ19JUl9mRDmGpxgAlItTfypuwQHCXOokfpMu90EyJEUtOYvXHjx2C1A4b3arma48zk4qtoW2+Kpm7hwq9alXT0gvYj0xQITdbjK05CR6MKYb0suRjTs87r26ckMc0yCk7JRDec=', 'base64'), 'secret', decode('wcBMA3IRpoSaBKu8AQf/Q5ytAITcfg2o66mXGaw+CPuovKWrCHxvKeo/SPLDRgPBm5BpOH2NqpA7SfO/WOSe9VbwNCqWdD26niZl5ePE9aB/KMnqSN41tqJ36XYb64KdMxZ1qN3vWjClUwM6PODXpqNDvRX420GEgs80hIyfuFGULda3pYV5T5cAYBMOcCU25Zsx9VEbDGnU+pPL0cU6hezziv+fUBjsELZFR66NTUY/9U+NsO5AUYemJq1wV8PUImDk/+B/hj0ROBv1LYzVzmf5CkCVPmYp3QliPk/5xtNlJZGuSvnXQgi9Mm6kIZNvxwTKSZ0LBDjRtPv1wmjt0Bt+2mHxaCkXy7Ij2D++RNI2AVqT+ZW/s9iPw/R7lMCGd82SuGjDa0ALwuruh+zchyxecP1Y3pmz85FQcyprC/6XqFsYm6oW', 'base64'))
+SELECT pgp_key_id(bytes), pgp_pub_decrypt_bytea(bytes, secret) FROM keys, decode('hIwDAAAAAAAAAAABA/9gtKIoj6lhsALoFrPXnt7aVamiwsVz7+PHhOTA9LOblmRwx+WayjFRO3scSijj0L5WIYOSWTx9U01wO0DvNREX+/vQBessVx/sKTut9IWayvwmWH73F1CZFQpxuwg7gZb7MfSw+zPJiVVRByPRdIl+SPyexCRKXMJw39LWr0My+tJCAUdAhEzGsLBU+YM6foJom23ltgY5mxQsxdLclVoz6UDEPVGPIHCYGP1TvaaRKkjciR2dd4z3zbaiMc+dOlkXUHUY', 'base64') hidden (bytes) WHERE name = 'open'
+SELECT pgp_key_id(decode('mQGiBGtA60URBAC52pLmkxcE+xsrpPjnHaXuKl0njU9JuXC4ZU4LCBa4xaO7w5ivabOJjlgBZANzHyYyo4+Fo/vyHFxDtSWP5iUvrA6vVIXEAh8OQ2vxAlWXYFyGa7p8RDOUHhztpoD76SlQZvFVmbzfVxU9i8Qn3FcqxybE73yi/dl0Hh2gaevmNwCgviJFC4s/4rkpXpWZwzuypn060B0D/3YIbGZN/zyxNGo2ucm1WRL6q9RE0H3inWRLOD09dAFqCYkd6GWRXxIrY4/YRHEExFRBoqsDwCAcdgrFAPlRkcVH2Aqf1pEsDo/755oHESyYrbjtEC4G7jKgXSqfHIPlsxXDVgrMEcHB4kvBRkLgHxr2dGnJ/H2QoSD0GuG3eUlfBACr9dpKFCDgYooz2qy91LYDFJMrWC5/GEbc9Xn4xmC1kIVpLVft02McabXPojCoSONJHz0Mw8GqJ2yB1rnz4o5aZHB/E1hXcFVanH9HBGpSvctbuueDd5Vymdak8RjN4dBvG+CGTgoojzqVlCG8N8UMLFqd63SKd6Mhj5dF2EGkcLQVZWxnIDxlbGdAZXhhbXBsZS5jb20+iHgEExECADgWIQS809kp4ki7dZm322n0qTmSLdbLzAUCa0DrRQIbAwULCQgHAgYVCgkICwIEFgIDAQIeAQIXgAAKCRD0qTmSLdbLzA93AJsEP8zbClY2uDF5CJ+CAGdu/DF/RgCgnmR7pwaWd/tFP8/wynGDbw9ZzL25AQ0Ea0DrRRAEAKrp0HrZ5n6ikSmDrD/5WLKmHLRhEMIRh7rvhc7VR7h5vG6BVX8dhaLIWxCZSVr8pQEBrqjl6CF+nsV703ayKjfAW/myh7zEg35ozA3zjx3Wn36U1uHQFyC8XtWAU04rsbyF0s+prXIssWvH3mKsGf3njhCZ1Z6Q5lrK7UOeoTBvAAMFBACEjy5ST+uBf8sMTQ0giaCz5BaF9y8VbBg/y8MqjwEAdyznKz5TT6vTHziB88zJFIwJ9E6MhTS7z1XijCMpoGCgso5XgXrUx1BnRq+oCin+5MXPOBvnl/DFj0Bo6KSgsTGottfdHwTjQ0HcOaShmWGKT3RthdNKSiFYefH3lZjEnIhgBBgRAgAgFiEEvNPZKeJIu3WZt9tp9Kk5ki3Wy8wFAmtA60UCGwwACgkQ9Kk5ki3Wy8zBcwCgqPhoo2u2O9sZsbHHY/U9cHuRDMoAniM27Y33pXOpcEvUUAzyTvGiLmY9', 'base64'))
+SELECT name, pgp_key_id(public), pgp_key_id(secret), pgp_key_id(message), pgp_pub_decrypt(message, secret, password) FROM keys
+SELECT name, options, pgp_pub_decrypt(pgp_pub_encrypt(E'a\nb', public, options), secret, password, options) FROM keys, messages
+SELECT pgp_pub_decrypt_bytea(pgp_pub_encrypt_bytea('\x00ff', public), secret, password) FROM keys
+SELECT pgp_pub_encrypt('a', secret) FROM keys -- fails
+SELECT pgp_pub_encrypt('a', public || public) FROM keys -- fails
+SELECT pgp_pub_decrypt(message, public) FROM keys -- fails
+SELECT pgp_pub_decrypt(message, secret) FROM keys WHERE name = 'locked' -- fails
+SELECT pgp_pub_decrypt(message, secret, 'other') FROM keys WHERE name = 'locked' -- fails
+SELECT pgp_pub_decrypt(a.message, b.secret, b.password) FROM keys a JOIN keys b ON a.name <> b.name -- fails
+SELECT pgp_sym_decrypt(message, 'key') FROM keys -- fails
+SELECT proname, oidvectortypes(proargtypes), prorettype::regtype, provolatile, proisstrict FROM pg_proc WHERE proname ~ '^(pgp_(sym|pub|key)|(en|de)crypt|(de)?armor)'
+DROP EXTENSION pgcrypto
