@@ -16,7 +16,6 @@ extension BuiltinFunction {
       make(15_953, "levenshtein_less_equal", texts: 2, integers: 4, .int4),
       make(15_954, "soundex", texts: 1, .text), make(15_955, "text_soundex", texts: 1, .text),
       make(15_956, "difference", texts: 2, .int4),
-      // These are refused by name.
       make(15_957, "metaphone", texts: 1, integers: 1, .text), make(15_958, "dmetaphone", texts: 1, .text),
       make(15_959, "dmetaphone_alt", texts: 1, .text),
     ]
@@ -40,6 +39,11 @@ extension FunctionLibrary {
     binary(15_956) { (a, b) throws(SQLError) in
       .int4(Int32(zip(soundex(try a.string()), soundex(try b.string())).count { $0 == $1 }))
     }
+    binary(15_957) { (text, length) throws(SQLError) in
+      .text(try metaphone(try text.string(), length: try length.int4()))
+    }
+    unary(15_958) { (text) throws(SQLError) in .text(DoubleMetaphone.code(of: try text.string(), isAlternate: false)) }
+    unary(15_959) { (text) throws(SQLError) in .text(DoubleMetaphone.code(of: try text.string(), isAlternate: true)) }
   }
 }
 
