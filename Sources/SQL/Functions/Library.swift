@@ -9,8 +9,9 @@ package func makeLibrary() -> FunctionLibrary {
     SearchExtensions.functions,
     BuiltinFunction.ofFuzzyMatching,
     CipherFunction.all.map(\.signature),
+    CaselessBytes.functions, Distances.functions,
   ].flatMap { $0 }
-  library.operators = SearchExtensions.operators
+  library.operators = SearchExtensions.operators + CaselessBytes.operators + Distances.operators
   library.defineIntegerArithmetic()
   library.defineFloatArithmetic()
   library.defineNumericFunctions()
@@ -34,6 +35,8 @@ package func makeLibrary() -> FunctionLibrary {
   library.defineNormalForms()
   library.defineFuzzyMatching()
   library.defineCaselessFunctions()
+  library.defineCaselessBytes()
+  library.defineDistances()
   library.defineKeyValueFunctions()
   library.defineLabelPathFunctions()
   library.defineFloatVectorFunctions()
