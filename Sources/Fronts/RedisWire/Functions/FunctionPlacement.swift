@@ -15,20 +15,23 @@ final class FunctionPlacement: Sendable {
   private static var retryNanoseconds: UInt64 { 10_000_000_000 }
 
   /// Starts the move if it is due, and does not wait for it.
-  func check(_ table: KeyTable, _ services: RedisServices, on loop: any Loop) {
-    guard Self.shouldBeGlobal(table.relation, in: services.plane.catalog) else { return }
+  /// - Returns: whether it has.
+  @discardableResult
+  func check(_ table: KeyTable, _ services: RedisServices, on loop: any Loop) -> Bool {
+    guard Self.shouldBeGlobal(table.relation, in: services.plane.catalog) else { return false }
     let clock = services.runtime.clock
     let isDue = nextCheck.withLock { next in
       guard next <= clock.monotonicNanoseconds() else { return false }
       next = .max
       return true
     }
-    guard isDue else { return }
+    guard isDue else { return false }
     loop.spawn { [self] in
       // It fails where another node was first. After any other failure, a later call tries again.
       try? await services.define("SELECT create_reference_table('\(table.relation.schema).\(KeyTable.name)')")
       nextCheck.withLock { $0 = clock.monotonicNanoseconds() + Self.retryNanoseconds }
     }
+    return true
   }
 
   /// Until an upgrade is finalized, the tables stay where the earlier release has put them.

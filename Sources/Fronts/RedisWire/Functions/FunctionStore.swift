@@ -168,7 +168,9 @@ struct FunctionStore {
         if try await run(Self.replace, arguments, as: caller) == .flag(true) {
           services.libraries.withLock { $0 = new }
           // The first library has created the table.
-          if let table = try? table() { services.functionPlacement.check(table, services, on: loop) }
+          if let table = try? table(), services.functionPlacement.check(table, services, on: loop) {
+            await awaitLocalReads()
+          }
           return
         }
       } catch let error as SQLError where error.isTransient {
@@ -176,6 +178,17 @@ struct FunctionStore {
       }
     }
     throw CommandError("other clients keep changing the functions; nothing was changed", code: "TRYAGAIN")
+  }
+
+  /// Waits some seconds at most until this node reads the libraries from its own replica. So the first calls wait for no other region.
+  private func awaitLocalReads() async {
+    _ = await loop.value(within: 5_000_000_000) {
+      while await loop.sleep(nanoseconds: 100_000_000), let table = try table() {
+        let meter = RoundTripMeter()
+        let digest = await RoundTripMeter.$current.withValue(meter) { try? await storedDigest(in: table) }
+        if digest != nil, meter.remoteCount == 0 { break }
+      }
+    }
   }
 
   private func run(_ command: Command, _ arguments: [Bytes], as caller: Caller) async throws -> Reply {

@@ -35,7 +35,7 @@ extension ClusterTests {
         "trigger_order", "join_methods", "programs", "function_settings", "earlier_calls", "restored_predicates",
         "skipped_values", "guarded_conditions", "spilled_windows", "recursions", "early_ends",
         "kept_plans", "plans_by_values", "statistics_objects", "locking_cursors", "catalog_in_definitions",
-        "wrong_estimates", "ciphers", "phonetic_codes", "extension_operators",
+        "wrong_estimates", "ciphers", "phonetic_codes", "extension_operators", "what_programs_install",
       ])
     func script(_ name: String) throws { try play(name, on: try Trial(schema: "feature_\(name)")) }
 
