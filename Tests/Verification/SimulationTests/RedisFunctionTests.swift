@@ -75,10 +75,10 @@ struct RedisFunctionTests {
   @Test("are called without another node, and each change is seen by the next call on every node")
   func areLocal() throws {
     let scene = try Scene()
-    try scene.load(edition: 1)
+    try scene.load(edition: 1, on: 3)
+    #expect(try scene.call(on: 3).trips == 0)
     try scene.expect(.integer(1))
     #expect(try scene.tablespace() == "pg_reference")
-    #expect(try scene.call(on: 3).trips == 0)
     try scene.sql("CREATE TABLE saved AS SELECT * FROM kv_functions.data")
     for node in scene.cluster.members {
       try scene.load(edition: 10 + node, on: node)

@@ -1,3 +1,4 @@
+import Operations
 import RedisFiles
 import Runtime
 import Schema
