@@ -81,6 +81,9 @@ package final class RedisFront: Sendable {
 
   // MARK: Without a socket
 
+  /// The SQL that creates database 0 with the keys of cluster version 13.
+  package static var untaggedDefinition: String { DatabaseDefinition(of: 0).text(hashingTags: false) }
+
   /// Runs commands on keys as a pipeline of the superuser, or as one `MULTI`. The caller runs on the node's first loop.
   package func execute(
     _ commands: [[String]], in database: Int = 0, atomically: Bool = false, watched: [(key: String, version: Int)] = []

@@ -222,7 +222,7 @@ extension Gateway {
     if transaction?.uses(table) != true, let found = claimant(of: table, before: transaction, in: catalog) {
       return found
     }
-    return passedChange(by: transaction)
+    return passedChange(by: transaction)?.claimant
   }
 
   /// Nil also where the claimant waits for the transaction: in another table that it has claimed, or for a table lock.
@@ -245,13 +245,13 @@ extension Gateway {
 
   /// A migration at whose table a query of the transaction would have waited in PostgreSQL. The transaction waits for it before it
   /// locks or writes anything. Otherwise the migration could come to wait for that, and the transaction for the migration's table.
-  func passedChange(by transaction: GatewayTransaction?) -> TransactionID? {
+  func passedChange(by transaction: GatewayTransaction?) -> TableClaims.Exclusion? {
     let exclusions = claims.exclusions(in: catalog, now: router.now).filter { $0.claimant != transaction?.id }
     guard !exclusions.isEmpty, let transaction, !transaction.hasLeftQueues,
       let session = lockingSessions[transaction.options.processID]
     else { return nil }
     let read = Set(session.all.map(\.table)).subtracting(session.locks(upTo: .command).map(\.table))
-    return exclusions.first { read.contains($0.table) && !$0.awaits(session) && !transaction.uses($0.table) }?.claimant
+    return exclusions.first { read.contains($0.table) && !$0.awaits(session) && !transaction.uses($0.table) }
   }
 
   private static var waitNanoseconds: UInt64 { 20_000_000 }

@@ -15,19 +15,20 @@ import Values
 extension Gateway {
   package func mind(_ locks: SessionLocks) { lockingSessions.add(locks) }
 
+  package var excludesReaders: Bool { !claims.isEmpty && !claims.exclusions(in: catalog, now: router.now).isEmpty }
+
   package func awaitLocks(
     on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks, in id: TransactionID?,
     options: TransactionOptions,
     deadline: Deadline?
   ) async throws(SQLError) {
-    guard let first = tables.first else { return }
     // For the search for deadlocks, and for those who ask who waits.
     let waiting = id.flatMap { transactions[$0] } ?? beginTransaction(options)
     defer { if waiting.id != id { transactions.remove(waiting.id) } }
-    if passedChange(by: waiting) != nil {
+    if let passed = passedChange(by: waiting) {
       defer { waiting.queue(behind: nil) }
-      try await wait(for: waiting, on: first, deadline: deadline) {
-        let found = self.passedChange(by: waiting)
+      try await wait(for: waiting, on: passed.table, deadline: deadline) {
+        let found = self.passedChange(by: waiting)?.claimant
         waiting.queue(behind: found)
         return found.map { [$0] } ?? []
       }

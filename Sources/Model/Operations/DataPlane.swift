@@ -89,6 +89,10 @@ package protocol DataPlane: AnyObject, Sendable {
   /// From now on the statements of all nodes mind the table locks of this session.
   func mind(_ locks: SessionLocks)
 
+  /// Whether a migration has a table, or waits for one, at which PostgreSQL's queries would wait.
+  var excludesReaders: Bool { get }
+
+  /// First waits for the migrations whose tables the session has read since they claimed them.
   /// Returns when the other sessions' present locks on some tables have ended, as far as they cross the mode of a session's statement.
   /// - Parameter transaction: that of the waiting statement, if it has begun. In the strongest mode, later writers queue behind it.
   func awaitLocks(
@@ -146,6 +150,7 @@ extension DataPlane {
   package func requireCurrentCatalog(deadline: Deadline?) async throws(SQLError) {}
   package func relationSizes() async -> [TableID: UInt64] { [:] }
   package func mind(_ locks: SessionLocks) {}
+  package var excludesReaders: Bool { false }
   package func awaitLocks(
     on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks,
     in transaction: TransactionID?, options: TransactionOptions,

@@ -15,6 +15,8 @@ package struct TransactionOptions: Hashable, Sendable {
   package var snapshot: HybridTime?
   /// The time that the client has named for its reads. It gets no rows that it could not have read then.
   package var chosenTime: HybridTime? { readTime ?? snapshot }
+  /// Whether that time is of a snapshot that the session has imported. It stays at the gateway.
+  package var isImported = false
   /// The session that runs it, for those who ask who waits for whom; nil where it is no client's.
   package var processID: Int32?
   /// Whether it may only touch tablets whose voters are all in its coordinator's region (`apus.home_region_only`).

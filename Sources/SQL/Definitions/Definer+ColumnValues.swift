@@ -144,7 +144,12 @@ extension SchemaChanges {
       let rows = try await keyValues.scan(table.wholeRange, of: table, through: keyValues.mark())
       while let old = try await rows.next() {
         var batch = WriteBatch()
-        batch.put(try await convert(old), into: table)
+        let mark = transaction.mark()
+        let new = try await convert(old)
+        if transaction.hasWritten(to: id, since: mark) {
+          throw .unsupported("a function in USING that writes to its own table")
+        }
+        batch.put(new, into: table)
         try await keyValues.write(batch)
       }
     }

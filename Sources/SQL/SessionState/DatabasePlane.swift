@@ -194,6 +194,8 @@ package final class DatabasePlane: DataPlane {
   package func tell(_ messages: [ChannelMessage]) async { await outer.tell(messages) }
   package func mind(_ locks: SessionLocks) { outer.mind(locks) }
 
+  package var excludesReaders: Bool { outer.excludesReaders }
+
   package func awaitLocks(
     on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks,
     in transaction: TransactionID?, options: TransactionOptions,

@@ -50,6 +50,16 @@ struct MigrationQueueTests {
     #expect(try earlier.run("SELECT a.v, b.v FROM a, b") == "2 2")
   }
 
+  @Test("writes what follows from the migration's rows", arguments: ["BEGIN; %; COMMIT", "%"])
+  func copier(form: String) throws {
+    try migration.run("BEGIN; LOCK a; UPDATE a SET v = 10")
+    let copied = try start(form.replacing("%", with: "UPDATE b SET v = (SELECT v FROM a) + 1"), in: later)
+    try migration.run("UPDATE b SET v = 5; COMMIT")
+    _ = try copied()
+    #expect(try earlier.run("SELECT v FROM b") == "11")
+    try migration.run("SET lock_timeout = '1s'; DROP TABLE a")
+  }
+
   @Test("does not queue behind a change that lets queries go on in PostgreSQL")
   func weakerLock() throws {
     try migration.run("BEGIN; CREATE INDEX ON a (v)")

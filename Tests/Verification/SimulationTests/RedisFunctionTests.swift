@@ -75,6 +75,7 @@ struct RedisFunctionTests {
   @Test("are called without another node, and each change is seen by the next call on every node")
   func areLocal() throws {
     let scene = try Scene()
+    scene.cluster.advance(seconds: 15)
     try scene.load(edition: 1, on: 3)
     #expect(try scene.call(on: 3).trips == 0)
     try scene.expect(.integer(1))

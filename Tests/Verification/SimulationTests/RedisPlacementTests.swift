@@ -67,6 +67,15 @@ struct RedisPlacementTests {
     #expect(try scene.run(["SMEMBERS de:set"]).sorted() == members.sorted())
   }
 
+  @Test("tell prefixes apart that only look alike")
+  func bytes() throws {
+    try place("\"eu\": \"e\u{301}\", \"otherwise\": \"us\"")
+    try place("\"eu\": \"\u{e9}\", \"otherwise\": \"us\"")
+    scene.cluster.crash(2)
+    scene.cluster.advance(seconds: 5)
+    #expect(try scene.run(["INCR \u{e9}:n"]) == ["1"])
+  }
+
   @Test("keep the type of their column")
   func typeChange() throws {
     try scene.sql("CREATE TABLE tagged (key bytea PRIMARY KEY) WITH (hash_tags)")

@@ -35,7 +35,7 @@ extension GatewayTransaction {
           newest.view(of: id)
         }
       if let past = options.chosenTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
-      if let imported = options.snapshot, time != nil {
+      if options.isImported, let imported = time {
         view = view.without(tablesAmong: newest.objects(bornAfter: imported))
       }
       let avoided = newer + state.schema.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
@@ -65,7 +65,7 @@ extension GatewayTransaction {
   private func catalogTime(_ state: State, _ newest: CatalogSnapshot) -> HybridTime? {
     if state.schema.isChanged || !Rule.snapshotsKeepEmptiedTables.holds { return nil }
     if let past = options.chosenTime, past < newest.revisions.rights.lastChange { return past }
-    if let imported = options.snapshot, imported < newest.revisions.lastBirth { return imported }
+    if options.isImported, let imported = options.chosenTime, imported < newest.revisions.lastBirth { return imported }
     let isFixed =
       options.isolation == .repeatableRead || options.isReadOnly && options.isolation > .readCommitted
     return (options.readTime ?? (isFixed ? state.snapshot.time : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }

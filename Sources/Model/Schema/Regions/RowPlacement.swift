@@ -51,24 +51,29 @@ package enum RowPlacement: Equatable, Sendable {
     for member in members where member.name != field && member.name != "otherwise" {
       values[member.name] = try Self.texts(member.value, of: member.name)
     }
-    var listed: Set<String> = []
-    if let twice = values.values.joined().sorted().first(where: { !listed.insert($0).inserted }) {
+    var listed: Set<[UInt8]> = []
+    if let twice = Self.sorted(values.values.joined()).first(where: { !listed.insert(Array($0.utf8)).inserted }) {
       throw Self.invalid("the placement lists \"\(twice)\" twice")
     }
     let otherwise = try Self.text(json["otherwise"], of: "otherwise")
     guard field == "by" else {
-      try Self.check(prefixes: Array(listed))
-      self = .prefix(of: column, values: values.mapValues { $0.sorted() }, otherwise: otherwise)
+      try Self.check(prefixes: Self.sorted(values.values.joined()))
+      self = .prefix(of: column, values: values.mapValues(Self.sorted), otherwise: otherwise)
       return
     }
     self = .column(column, values: values, otherwise: otherwise)
   }
 
-  package static let prefixCountMax = 200
+  /// Each has a tablet of its own.
+  private static let prefixCountMax = 64
 
-  private static func check(prefixes: [String]) throws(SQLError) {
-    guard prefixes.count <= prefixCountMax else { throw invalid("a placement may list \(prefixCountMax) prefixes") }
-    let sorted = prefixes.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+  /// By their bytes. Swift takes texts for equal that only look alike.
+  private static func sorted(_ texts: some Sequence<String>) -> [String] {
+    texts.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+  }
+
+  private static func check(prefixes sorted: [String]) throws(SQLError) {
+    guard sorted.count <= prefixCountMax else { throw invalid("a placement may list \(prefixCountMax) prefixes") }
     if sorted.first == "" { throw invalid("a prefix is empty; otherwise names the tablespace for all other keys") }
     for (short, long) in zip(sorted, sorted.dropFirst()) where long.utf8.starts(with: short.utf8) {
       throw invalid("the prefix \"\(long)\" begins with the prefix \"\(short)\"")
@@ -85,7 +90,7 @@ package enum RowPlacement: Equatable, Sendable {
     }
     switch rule.source {
     case .column(let position):
-      let values = Dictionary(zip(names, rule.values).filter { !$1.isEmpty }) { ($0 + $1).sorted() }
+      let values = Dictionary(zip(names, rule.values).filter { !$1.isEmpty }) { Self.sorted($0 + $1) }
       let name = table.columns[position].name
       self =
         rule.listsPrefixes
@@ -137,7 +142,9 @@ package enum RowPlacement: Equatable, Sendable {
   /// Whether a table with that placement needs no change.
   package func isMet(by current: RowPlacement?) -> Bool {
     if case .writer([]) = self, case .writer? = current { return true }
-    guard case .writer(let own) = self, case .writer(let others)? = current else { return self == current }
+    guard case .writer(let own) = self, case .writer(let others)? = current else {
+      return current?.json.utf8.elementsEqual(json.utf8) == true
+    }
     return own.first == others.first && Set(own) == Set(others)
   }
 

@@ -79,7 +79,7 @@ package struct TableConversion: Sendable {
     let began = cluster.monotonicNanoseconds
     var failure: SQLError?
     do throws(SQLError) { try await move(table) } catch { failure = error }
-    runtime.faults.probe(failure == nil ? "a table is converted to its group's tablets" : "a conversion begins again")
+    runtime.faults.probe(failure == nil ? "a table is converted to its new keys" : "a conversion begins again")
     report(table, failure)
     // Writers get their turn between two tables. After a failure, the node rests twice as long as it has worked, up to a minute.
     let took = cluster.monotonicNanoseconds - began

@@ -252,6 +252,7 @@ extension SQLSession {
     options.isHomeRegionOnly = settings.isHomeRegionOnly
     if let snapshot = transaction?.importedSnapshot {
       if staysReadOnly { options.readTime = snapshot } else { options.snapshot = snapshot }
+      options.isImported = true
     } else if let readTime, transaction?.wantsNewest != true {
       options.readTime = try SystemTime.parse(
         readTime, now: transaction?.startTime ?? statementTime, settings: settings.format)

@@ -47,6 +47,18 @@ enum TableLocks {
     try await awaitLocks(on: tables, upTo: awaited, isNoWait: isNoWait, in: session)
   }
 
+  /// A statement that writes or locks rows waits for the migrations of the tables that it reads, or that its transaction has read.
+  /// So what it writes follows from the rows that they leave.
+  static func awaitMigrations(before statement: CachedStatement, in session: isolated SQLSession) async throws(SQLError)
+  {
+    session.lockTables(readBy: statement)
+    let timeout = UInt64(session.settings.lockTimeoutMilliseconds)
+    try await session.dataPlane.awaitLocks(
+      on: [], upTo: .query, before: session.shownLocks(), in: session.transaction?.data?.id,
+      options: TransactionOptions(lockTimeoutMilliseconds: timeout, processID: session.facts.processID),
+      deadline: session.statementDeadline())
+  }
+
   /// Waits for the locks that cross the mode of the running statement.
   static func awaitLocks(
     on tables: [TableID], upTo origin: SessionLocks.Origin = .query, isNoWait: Bool, in session: isolated SQLSession

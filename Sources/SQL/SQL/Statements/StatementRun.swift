@@ -53,6 +53,13 @@ final class StatementRun {
 
   /// - Returns: nil where `takeResult` has the result. Otherwise the caller passes the wait to `finish`, which also throws each error.
   func begin(_ session: isolated SQLSession) -> Wait? {
+    if execution.bound.writes, session.dataPlane.excludesReaders, session.standIn == nil {
+      return Wait { [self] () throws(SQLError) in
+        session.passOnLockTimeout()
+        try await TableLocks.awaitMigrations(before: execution.statement, in: session)
+        return try fillSlots(session)
+      }
+    }
     do throws(SQLError) { return try fillSlots(session) } catch {
       return Wait { () throws(SQLError) in throw error }
     }

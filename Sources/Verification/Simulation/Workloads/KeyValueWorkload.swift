@@ -7,7 +7,7 @@ import Schema
 import Synchronization
 import Values
 
-/// W-KV: Redis commands in batches and in transactions, while the database is created, split and swept.
+/// W-KV: Redis commands in batches and in transactions, while the database is created, converted, split and swept.
 ///
 /// Strings and fields of hashes are registers, whose histories must be linearizable. Transfers by `MULTI` must be whole, and happen once.
 /// No reader sees a later write of a pipeline without an earlier one. A value that a tracking client has cached, and of which it has no invalidation, must be the last one.
@@ -44,6 +44,10 @@ package final class KeyValueWorkload: Workload {
 
   package func run(_ client: SimulatedClient) async {
     let splitsAt = client.number == 0 ? Int(client.random(below: UInt64(operationsPerClient))) : -1
+    // Where that comes before the first command, the cluster converts the database under load.
+    if client.oneIn(3) {
+      _ = await client.ask { core throws(SQLError) in try await core.run(RedisFront.untaggedDefinition, timeout: "4s") }
+    }
     for number in 0..<operationsPerClient {
       await client.think(maxNanoseconds: client.oneIn(2) ? 600_000_000 : 1_000_000)
       if number == splitsAt {

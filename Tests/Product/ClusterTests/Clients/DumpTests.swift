@@ -214,6 +214,9 @@ extension ClusterTests {
       }
       // It can be taken after its transaction.
       try importer.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '\(snapshot)'")
+      try exporter.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '\(snapshot)'")
+      #expect(try exporter.execute("SELECT relname FROM pg_class WHERE relname ~ '^exported'").rows == [["exported"]])
+      try exporter.execute("COMMIT")
       #expect(try importer.execute("TABLE exported").rows == [["1"]])
       #expect(Self.state(of: "UPDATE exported SET n = 3", in: importer) == "40001")
       for (level, name, state) in [
