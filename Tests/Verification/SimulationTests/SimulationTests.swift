@@ -42,7 +42,7 @@ struct SimulationTests {
     "a commit came to a leader that does not know the transaction",
     "retry of a transaction's statement answered from memory", "a new leader inherits a transaction",
     "a count from a cursor is increased", "an anchor finds that all have prepared",
-    "a table is converted to its group's tablets", "a table's copy catches up with writers",
+    "a table is converted to its new keys", "a table's copy catches up with writers",
   ]
 
   @Test("of five nodes keep them too", arguments: ([1_001, 1_002, 1_003, 1_004] as [UInt64]).usualShare)

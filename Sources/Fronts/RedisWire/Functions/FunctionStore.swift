@@ -185,6 +185,7 @@ struct FunctionStore {
   private func awaitLocalReads() async {
     _ = await loop.value(within: 5_000_000_000) {
       while await loop.sleep(nanoseconds: 100_000_000), let table = try table() {
+        guard table.relation.tablespace == services.plane.catalog.globalTablespace else { continue }
         let meter = RoundTripMeter()
         let digest = await RoundTripMeter.$current.withValue(meter) { try? await storedDigest(in: table) }
         if digest != nil, meter.remoteCount == 0 { break }
