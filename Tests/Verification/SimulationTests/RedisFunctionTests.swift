@@ -75,11 +75,12 @@ struct RedisFunctionTests {
   @Test("are called without another node, and each change is seen by the next call on every node")
   func areLocal() throws {
     let scene = try Scene()
-    scene.cluster.advance(seconds: 15)
     try scene.load(edition: 1, on: 3)
-    #expect(try scene.call(on: 3).trips == 0)
+    let catalog = try scene.cluster.run(on: 3) { $0.gateway.catalog }
+    #expect(try #require(catalog.globalTablespace) == catalog.table(schema: "kv_functions", name: "data")?.tablespace)
     try scene.expect(.integer(1))
     #expect(try scene.tablespace() == "pg_reference")
+    #expect(try scene.call(on: 3).trips == 0)
     try scene.sql("CREATE TABLE saved AS SELECT * FROM kv_functions.data")
     for node in scene.cluster.members {
       try scene.load(edition: 10 + node, on: node)

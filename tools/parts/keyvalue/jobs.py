@@ -46,7 +46,8 @@ async def produce(name: str, port: int, count: int) -> float:
 
 def main() -> None:
     count, *ports = map(int, sys.argv[1:])
-    name = secrets.token_hex(4)
+    # With a hash tag, as BullMQ's manual says for a cluster.
+    name = f"{{{secrets.token_hex(4)}}}"
     ready = multiprocessing.Barrier(WORKERS + 1, timeout=60)
     for number in range(WORKERS):
         multiprocessing.Process(target=work, args=(name, ports[number % len(ports)], ready), daemon=True).start()
