@@ -77,7 +77,8 @@ struct RedisFunctionTests {
     let scene = try Scene()
     try scene.load(edition: 1, on: 3)
     let catalog = try scene.cluster.run(on: 3) { $0.gateway.catalog }
-    #expect(try #require(catalog.globalTablespace) == catalog.table(schema: "kv_functions", name: "data")?.tablespace)
+    let table = try #require(catalog.table(schema: "kv_functions", name: "data"))
+    #expect(table.tablespace == catalog.globalTablespace)
     try scene.expect(.integer(1))
     #expect(try scene.tablespace() == "pg_reference")
     #expect(try scene.call(on: 3).trips == 0)
