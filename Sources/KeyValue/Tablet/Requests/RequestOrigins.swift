@@ -17,7 +17,7 @@ struct RequestOrigins {
   /// Small requests of the last ticks. Each tick halves the count.
   private var recentCount = 0
 
-  /// - Parameter isBulk: for a run, or a batch of a long scan.
+  /// - Parameter isBulk: for a run, a batch of a long scan, or the cluster's own documents, such as schema fences.
   mutating func count(_ node: NodeID, times: Int = 1, isBulk: Bool = false) {
     counts[node, default: 0] += times
     if !isBulk { recentCount += times }

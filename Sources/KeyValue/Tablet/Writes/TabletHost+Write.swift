@@ -15,8 +15,12 @@ extension TabletHost {
     let span = beginSpan("write", in: request.tablet, table: request.table?.id)
     defer { span?.end() }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
-    let isRun = if case .run = request.payload { true } else { false }
-    replica.origins.count(request.transaction?.id.gateway ?? origin ?? environment.node, isBulk: isRun)
+    let isBulk =
+      switch request.payload {
+      case .run, .documents: true
+      default: false
+      }
+    replica.origins.count(request.transaction?.id.gateway ?? origin ?? environment.node, isBulk: isBulk)
     var (request, found): (MutateRequest, FoundRows?) = (request, nil)
     if request.searches, replica.leader?.hasMet(request) != true {
       if let refusal = await find(rowsOf: &request, &found, at: replica, in: span) { return refusal }
