@@ -37,7 +37,10 @@ enum LockCommand {
     var tables = locked.filter(\.isTable)
     guard mode > rowExclusive else {
       // So it queues behind a change that has claimed one of them.
-      session.lock(reading: tables.map(\.id))
+      if session.dataPlane.excludesReaders {
+        let held = Set(session.shownLocks().all.map(\.table))
+        session.lock(reading: tables.map(\.id).filter { !held.contains($0) })
+      }
       try await TableLocks.awaitLocks(on: tables.map(\.id), isNoWait: isNoWait, in: session)
       // That change may have dropped a table, or given its name to another one.
       if tables.contains(where: { session.catalog.tables[$0.id]?.name != $0.name }) {
