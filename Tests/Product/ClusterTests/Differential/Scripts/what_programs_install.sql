@@ -13,8 +13,8 @@ ALTER TABLE readings ALTER raw TYPE int USING number_or_null(raw)
 ROLLBACK
 INSERT INTO readings SELECT n, CASE WHEN n % 3 = 0 THEN 'cloudy' ELSE n::text END, 'swift' FROM generate_series(1, 1200) n
 CREATE TRIGGER refuse BEFORE UPDATE OR INSERT ON readings FOR EACH ROW EXECUTE FUNCTION refuse()
-ALTER TABLE readings ALTER kind TYPE int USING kind_id(raw)
-ALTER TABLE readings ALTER raw TYPE int USING noted(raw)
+ALTER TABLE readings ALTER kind TYPE int USING kind_id(raw) -- fails
+ALTER TABLE readings ALTER raw TYPE int USING noted(raw) -- fails
 SELECT count(*) FROM calls
 ALTER TABLE readings ALTER raw TYPE bigint USING number_or_null(raw) + 1, ALTER kind TYPE int USING kind_id(kind)
 SELECT count(raw), sum(raw), sum(kind), pg_typeof(min(raw)) FROM readings
@@ -26,7 +26,7 @@ SELECT attname, attnum FROM pg_attribute WHERE attrelid = 'readings'::regclass A
 -- A function of a row as its column.
 SELECT k.count FROM kinds k
 SELECT k.to_jsonb, k.row_to_json::text, k.quote_literal FROM kinds k ORDER BY id
-SELECT k.length FROM kinds k
+SELECT k.length FROM kinds k -- fails
 
 -- The threshold of trigrams.
 CREATE EXTENSION IF NOT EXISTS pg_trgm
@@ -36,7 +36,7 @@ SELECT set_limit(0.75)
 SELECT show_limit(), current_setting('pg_trgm.similarity_threshold')
 EXECUTE alike
 SELECT set_limit(NULL)
-SELECT set_limit(2)
+SELECT set_limit(2) -- fails
 BEGIN
 SELECT set_limit(0.1)
 ROLLBACK
@@ -46,17 +46,17 @@ RESET pg_trgm.similarity_threshold
 -- A function of an extension may be marked as immutable.
 CREATE EXTENSION IF NOT EXISTS unaccent
 CREATE TABLE towns (name text)
-CREATE INDEX ON towns (unaccent(name))
-ALTER FUNCTION unaccent IMMUTABLE
-ALTER FUNCTION unaccent(int) IMMUTABLE
+CREATE INDEX ON towns (unaccent(name)) -- fails
+ALTER FUNCTION unaccent IMMUTABLE -- fails
+ALTER FUNCTION unaccent(int) IMMUTABLE -- fails
 ALTER FUNCTION unaccent(text) IMMUTABLE PARALLEL SAFE
 CREATE UNIQUE INDEX plain ON towns (lower(unaccent(name)))
 INSERT INTO towns VALUES ('Zürich')
-INSERT INTO towns VALUES ('zurich')
+INSERT INTO towns VALUES ('zurich') -- fails
 SELECT pronargs, provolatile FROM pg_proc WHERE proname = 'unaccent' ORDER BY 1
 SELECT name FROM towns WHERE lower(unaccent(name)) = 'zurich'
 SELECT pg_get_indexdef('plain'::regclass, 1, true)
 ALTER FUNCTION unaccent(text) STABLE
-CREATE INDEX ON towns (unaccent(name))
+CREATE INDEX ON towns (unaccent(name)) -- fails
 INSERT INTO towns VALUES ('Genève')
 SELECT name FROM towns WHERE lower(unaccent(name)) = 'geneve'
