@@ -76,7 +76,10 @@ struct PlacementFileTests {
       ),
       ("cluster: {survive: zone, regions: [a, a]}", "f, line 1, column 35: regions names a twice"),
       ("tables:\n  t:\n    with: a, b", "f, line 3, column 5: with takes several values as a list: [a, b]"),
-      ("tables: {t: {with: a, by: b}}", "f, line 1, column 13: the placement of a table has either by or with"),
+      (
+        "tables: {t: {with: a, by: b}}",
+        "f, line 1, column 13: the placement of a table has either by or with, or prefix_of for Redis keys"
+      ),
       ("tablespaces:\n  pg_x: {survive: zone}", "f, line 2, column 3: names that begin with pg_ are the system's"),
       (
         "tablespaces:\n  t: {num_replicas: many}",

@@ -66,6 +66,42 @@ struct TransactionReplayTests {
     #expect(replayCount == 1)
   }
 
+  private func copy(_ lines: String) throws {
+    _ = try cluster.run(on: gateway) { [own = client.session] _ in
+      try await own.answer(to: "COPY nests FROM STDIN", input: Array(lines.utf8))
+    }
+  }
+
+  @Test("stores each row of its COPYs once, also of the one that meets the loss", arguments: [false, true])
+  func copies(isLossEarly: Bool) throws {
+    try client.run("BEGIN")
+    try copy("5\t5\n6\t6\n")
+    try client.run("SAVEPOINT s")
+    #expect(#expect(throws: SQLError.self) { try copy("9\tnine\n") }?.state.code == "22P02")
+    try client.run("ROLLBACK TO s")
+    if isLossEarly { killLeader() }
+    try copy("7\t7\n")
+    #expect(replayCount == (isLossEarly ? 1 : 0))
+    try copy("8\t8\n")
+    if !isLossEarly { killLeader() }
+    try client.run("COMMIT")
+    #expect(try eggs() == "0 0 0 0 5 6 7 8")
+    #expect(replayCount == 1)
+  }
+
+  @Test("gets 40001 if a COPY has read too much to keep", arguments: [false, true])
+  func largeCopy(isLossEarly: Bool) throws {
+    try client.run("BEGIN; SELECT lay(1)")
+    if isLossEarly { killLeader() }
+    let error = #expect(throws: SQLError.self) {
+      try copy("5\t5\(String(repeating: " ", count: 1 << 20))\n")
+      if !isLossEarly { killLeader() }
+      try client.run("COMMIT")
+    }
+    #expect(error?.detail?.contains(try #require(ReplayOutcome.tooLarge.reason)) == true)
+    #expect(try eggs() == "0 0 0 0")
+  }
+
   @Test("finds currval as it was before the block")
   func formerValue() throws {
     let former = try client.run("SELECT nextval('visits_id_seq')")
@@ -235,7 +271,6 @@ struct TransactionReplayTests {
       ("BEGIN ISOLATION LEVEL REPEATABLE READ", ReplayOutcome.isolation),
       ("BEGIN; SET LOCAL apus.replay = off", .disabled),
       ("BEGIN; SELECT setval('visits_id_seq', 5)", .sideEffect), ("BEGIN; SELECT pg_advisory_lock(1)", .sideEffect),
-      ("BEGIN; COPY nests FROM STDIN", .sideEffect),
       ("BEGIN; PREPARE p AS SELECT 1; EXECUTE p; DEALLOCATE p", .sideEffect),
       ("BEGIN; DECLARE c CURSOR WITH HOLD FOR TABLE nests; COMMIT; BEGIN; FETCH c", .sideEffect),
       (

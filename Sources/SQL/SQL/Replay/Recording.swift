@@ -33,6 +33,8 @@ final class Recording {
     let isAlone: Bool
     /// Whether it has made or removed a prepared statement, which no rollback undoes.
     var changesPrepared = false
+    /// What its `COPY FROM` had read when it failed.
+    var input: [UInt8]?
   }
 
   enum Ending: Equatable {
@@ -189,7 +191,8 @@ final class Recording {
     let call = running.take()
     // `COMMIT AND CHAIN` has begun this recording.
     if call == nil, case .succeeded = ending { return }
-    byteCount += Self.bytesPerStep + (call?.byteCount ?? 0)
+    if shown.isInputTooLarge { return stop(.tooLarge) }
+    byteCount += Self.bytesPerStep + (call?.byteCount ?? 0) + (shown.input?.count ?? 0)
     guard byteCount <= Self.uncountedBytes || byteCount <= Self.bytesMax && memory.holds(byteCount) else {
       return stop(.tooLarge)
     }
@@ -199,7 +202,10 @@ final class Recording {
   /// The running call has failed. Stops where it cannot run again, or where the client holds ids that a replay would change.
   func admitReplay(in session: isolated SQLSession) {
     guard isFit(session), let start else { return }
-    if sink.take().hasBegun { stop(.partialResult) }
+    let shown = sink.take()
+    if shown.hasBegun { stop(.partialResult) }
+    if shown.isInputTooLarge { stop(.tooLarge) }
+    running?.input = shown.input
     if running?.changesPrepared == true { stop(.sideEffect) }
     guard hasDefined else { return }
     let calls = (steps.map(\.call) + [running]).compactMap(\.self)

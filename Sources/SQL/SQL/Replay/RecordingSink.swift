@@ -10,6 +10,9 @@ struct ShownResult {
   fileprivate(set) var digest = RunningDigest()
   /// Whether the client has got something that it cannot get twice.
   fileprivate(set) var hasBegun = false
+  /// What the client has sent for `COPY FROM`; nil unless it was asked to, or if that is too much to keep.
+  fileprivate(set) var input: [UInt8]?
+  fileprivate(set) var isInputTooLarge = false
 
   /// A table that was made or rewritten again has other numbers, on which no client relies within a transaction.
   func hasColumns(of other: ShownResult) -> Bool {
@@ -26,11 +29,17 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
   var client: (any ResultSink)?
   private var shown = ShownResult()
   private var scratch = ByteWriter(clusterVersion: ClusterVersion.known.upperBound)
+  private var repeatsInput = false
 
   private static let scratchBytesMax = 64 << 10
+  /// The node's memory counts an input only after its statement has ended.
+  private static let inputBytesMax = 1 << 20
 
   /// What has been sent since the last call.
   func take() -> ShownResult { exchange(&shown, with: ShownResult()) }
+
+  /// The next statement reads this first, and then what the client has still to send.
+  func `repeat`(input: [UInt8]?) { shown.input = input }
 
   /// Other sessions see an advisory lock, so a replay has to take the same ones at the same places.
   func note(lock keys: [Datum], result: Datum) {
@@ -92,11 +101,22 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
   }
 
   func copyInBegin(format: DataFormat, columnCount: Int) async throws(SQLError) {
-    shown.hasBegun = true
+    repeatsInput = shown.input != nil
+    if repeatsInput { return }
+    shown.input = []
     try await client?.copyInBegin(format: format, columnCount: columnCount)
   }
 
-  func copyData() async throws(SQLError) -> [UInt8]? { try await client?.copyData() }
+  func copyData() async throws(SQLError) -> [UInt8]? {
+    if exchange(&repeatsInput, with: false) { return shown.input }
+    guard let piece = try await client?.copyData() else { return nil }
+    if (shown.input?.count ?? 0) + piece.count > Self.inputBytesMax {
+      shown.input = nil
+      shown.isInputTooLarge = true
+    }
+    shown.input?.append(contentsOf: piece)
+    return piece
+  }
 
   func copyOutBegin(format: DataFormat, columnCount: Int) async throws(SQLError) {
     shown.hasBegun = true

@@ -161,6 +161,7 @@ struct Replay {
       }
       let repeated = own.filter { isStillOwn($0, session) }
       session.recording.draws.repeat(repeated[...])
+      session.recording.sink.repeat(input: step.shown.input)
       let ending = await run(call, session, activate)
       let shown = session.recording.sink.take()
       if case .failed(let error) = ending, ending != step.ending, ending.dependsOnTiming || error.callsForReplay {
@@ -234,6 +235,7 @@ struct Replay {
     guard let call = recording.running else { return nil }
     let portal = try portal(for: call, session)
     session.show(portal.clientText)
+    recording.sink.repeat(input: call.input)
     return portal
   }
 

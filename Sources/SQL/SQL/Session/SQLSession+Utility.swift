@@ -254,9 +254,9 @@ extension StatementSyntax {
   /// Whether a second run of its transaction would not do the same as the first.
   fileprivate func outlastsRollback(inBlock: Bool) -> Bool {
     switch self {
-    case .copy(let copy): copy.isFrom
     case .discard: true
-    // Outside of a block a definition may commit in steps.
+    // Outside of a block `COPY FROM` and a definition may commit in steps.
+    case .copy(let copy): copy.isFrom && !inBlock
     default: changesSchema && !inBlock
     }
   }
