@@ -87,8 +87,11 @@ package struct QueryAnswer: Sendable {
 
 extension Session {
   /// - Parameter input: for `COPY FROM STDIN`.
-  package func answer(to sql: String, input: [UInt8]? = nil) async throws(SQLError) -> QueryAnswer {
-    let sink = TextSink(input: input)
+  /// - Parameter aborts: whether the client gives that `COPY` up behind its input.
+  package func answer(to sql: String, input: [UInt8]? = nil, aborts: Bool = false) async throws(SQLError)
+    -> QueryAnswer
+  {
+    let sink = TextSink(input: input, aborts: aborts)
     _ = try await send(.query(sql), sink: sink, needsAdmission: true)
     return QueryAnswer(results: sink.results, isInTransaction: await ready().status != .idle)
   }
@@ -99,11 +102,12 @@ private final class TextSink: ResultSink {
     var done: [QueryAnswer.Result] = []
     var open = QueryAnswer.Result()
     var input: [UInt8]?
+    var aborts: Bool
   }
 
   private let state: Mutex<State>
 
-  init(input: [UInt8]?) { state = Mutex(State(input: input)) }
+  init(input: [UInt8]?, aborts: Bool) { state = Mutex(State(input: input, aborts: aborts)) }
 
   var results: [QueryAnswer.Result] { state.withLock { $0.done } }
 
@@ -124,7 +128,16 @@ private final class TextSink: ResultSink {
     }
   }
 
-  func copyData() -> [UInt8]? { state.withLock { $0.input.take() } }
+  func copyData() throws(SQLError) -> [UInt8]? {
+    if let input = state.withLock({ $0.input.take() }) { return input }
+    let aborts = state.withLock { state in
+      defer { state.aborts = false }
+      return state.aborts
+    }
+    if aborts { throw SQLError(SQLState(code: "57014"), "COPY from stdin failed") }
+    return nil
+  }
+
   func emptyQuery() {}
   func notice(_ notice: SQLError, severity: NoticeSeverity) {}
   func parameterStatus(name: String, value: String) {}

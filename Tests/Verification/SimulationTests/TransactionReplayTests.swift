@@ -66,9 +66,9 @@ struct TransactionReplayTests {
     #expect(replayCount == 1)
   }
 
-  private func copy(_ lines: String) throws {
+  private func copy(_ lines: String, aborts: Bool = false) throws {
     _ = try cluster.run(on: gateway) { [own = client.session] _ in
-      try await own.answer(to: "COPY nests FROM STDIN", input: Array(lines.utf8))
+      try await own.answer(to: "COPY nests FROM STDIN", input: Array(lines.utf8), aborts: aborts)
     }
   }
 
@@ -87,6 +87,15 @@ struct TransactionReplayTests {
     try client.run("COMMIT")
     #expect(try eggs() == "0 0 0 0 5 6 7 8")
     #expect(replayCount == 1)
+  }
+
+  @Test("does not complete a COPY that its client has given up while rows were on their way")
+  func abortedCopy() throws {
+    try client.run("BEGIN; SELECT lay(1)")
+    killLeader()
+    #expect(throws: SQLError.self) { try copy((5..<3_100).map { "\($0)\t1\n" }.joined(), aborts: true) }
+    try client.run("COMMIT")
+    #expect(try other.run("SELECT count(*) FROM nests") == "4")
   }
 
   @Test("gets 40001 if a COPY has read too much to keep", arguments: [false, true])

@@ -109,7 +109,15 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
 
   func copyData() async throws(SQLError) -> [UInt8]? {
     if exchange(&repeatsInput, with: false) { return shown.input }
-    guard let piece = try await client?.copyData() else { return nil }
+    let next: [UInt8]?
+    do {
+      next = try await client?.copyData()
+    } catch {
+      // The client has given the `COPY` up. A second run would take the end of its input for a regular one.
+      shown.hasBegun = true
+      throw error
+    }
+    guard let piece = next else { return nil }
     if (shown.input?.count ?? 0) + piece.count > Self.inputBytesMax {
       shown.input = nil
       shown.isInputTooLarge = true
