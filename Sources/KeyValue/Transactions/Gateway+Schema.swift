@@ -85,7 +85,11 @@ extension Gateway {
     _ action: CatalogChangeRequest.Action, deadline: Deadline?
   ) async throws(SQLError) -> CatalogChangeOutcome {
     let ticket = router.ids.next()
-    defer { router.ids.finished(ticket.id) }
+    ownClaims.beginQuestion()
+    defer {
+      router.ids.finished(ticket.id)
+      ownClaims.endQuestion()
+    }
     let request = CatalogChangeRequest(id: ticket.id, floor: ticket.loggedFloor, action: action)
     let attempt: @Sendable (NodeID, UInt64) async -> Router.Attempt<CatalogChangeOutcome> = { node, timeout in
       await self.services.changeCatalog(node, request, timeout)

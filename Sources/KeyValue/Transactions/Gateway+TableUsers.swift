@@ -3,6 +3,7 @@ import Coding
 import Keys
 import Mutants
 import Operations
+import Runtime
 import Schema
 import Synchronization
 import Tablet
@@ -166,10 +167,22 @@ extension Gateway {
 
   /// Transactions of all nodes that use the tables, oldest first.
   func users(_ request: TableUsersRequest) async -> [TransactionID] {
+    ownClaims.beginQuestion()
+    defer { ownClaims.endQuestion() }
     let others = await askOthers(.tableUsers, request.encoded()) { reader throws(CodingError) in
       try reader.readArray { reader throws(CodingError) in try reader.readTransactionID() }
     }
-    return (ownUsers(request) + others.joined()).sorted()
+    let own = ownUsers(request)
+    if request.isClaim, claims.needsRelease(of: request.claimant), ownClaims.renew(for: request.claimant) {
+      router.loop.spawn { await self.releaseIdleClaims() }
+    }
+    return (own + others.joined()).sorted()
+  }
+
+  private func releaseIdleClaims() async {
+    while await router.loop.sleep(nanoseconds: OwnClaims.tickNanoseconds), let idle = ownClaims.tick() {
+      for claimant in idle { _ = await users(TableUsersRequest(tables: [], claimant: claimant, isClaim: true)) }
+    }
   }
 
   func ownUsers(_ request: TableUsersRequest) -> [TransactionID] {

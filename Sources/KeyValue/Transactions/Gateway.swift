@@ -28,6 +28,7 @@ package final class Gateway: DataPlane, Sendable {
   let turns = NotificationTurns()
   let regionalSnapshots = RegionalSnapshots()
   let claims = TableClaims()
+  let ownClaims = OwnClaims()
   let lockingSessions = LockingSessions()
   let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()

@@ -40,7 +40,8 @@ final class TableClaims: Sendable {
   /// A change takes far less from its last claim until it has the table.
   private static let exclusionGap: UInt64 = 10_000_000_000
 
-  static let lifetime: UInt64 = 300_000_000
+  /// For a claimant whose node is lost. Any other claim is released (`OwnClaims`).
+  private static let lifetime: UInt64 = 2_000_000_000
   /// A writer that slips in between a claim and its change fails. A move may be the cluster's own, so it must not cause that on a
   /// slow node either. It releases its claim where it gives way.
   private static let lifetimeOfMove: UInt64 = 5_000_000_000
@@ -63,6 +64,11 @@ final class TableClaims: Sendable {
     excluded.withLock { all in
       for place in all.indices where all[place].claimant == claimant { all[place].renewedAt = now }
     }
+  }
+
+  /// A move releases its claims itself.
+  func needsRelease(of claimant: TransactionID) -> Bool {
+    claims.withLock { $0.values.contains { $0.claimant == claimant && $0.copy == nil } }
   }
 
   /// Whether there is surely no claim and no exclusion.

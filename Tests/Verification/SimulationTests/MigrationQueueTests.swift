@@ -37,6 +37,47 @@ struct MigrationQueueTests {
     #expect(try earlier.run("SELECT a.v, b.v FROM a, b") == "2 2")
   }
 
+  @Test("stays behind it while the migration's node pauses")
+  func pausedClaimant() throws {
+    try earlier.run("BEGIN; UPDATE a SET v = 10")
+    let altered = try start("BEGIN; ALTER TABLE a ADD w int; UPDATE a SET w = v; COMMIT", in: migration)
+    let written = try start("BEGIN; INSERT INTO a VALUES (2, 2)", in: later)
+    cluster.world.pause(1)
+    cluster.advance(seconds: 1)
+    cluster.world.resume(1)
+    try earlier.run("COMMIT")
+    _ = try altered() + written()
+    try later.run("COMMIT")
+    #expect(try earlier.run("SELECT sum(v), sum(w) FROM a") == "12 10")
+  }
+
+  @Test(
+    "commits what follows from an index that is dropped, unless its table has changed",
+    arguments: ["b": "", "a": "40001"])
+  func droppedIndex(changed: String, state: String) throws {
+    try migration.run("CREATE INDEX by_v ON a (v)")
+    try migration.run("BEGIN; DROP INDEX by_v")
+    try later.run("SET enable_seqscan = off; BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT k FROM a WHERE v = 1")
+    let written = try start("UPDATE c SET v = 2", in: later)
+    try migration.run("COMMIT")
+    _ = try written()
+    try earlier.run("INSERT INTO \(changed) VALUES (2, 1)")
+    var found = ""
+    do { try later.run("COMMIT") } catch let error as SQLError { found = error.state.code }
+    #expect(found == state)
+  }
+
+  @Test("writes the table whose index it has dropped meanwhile")
+  func writerOfDroppedIndex() throws {
+    try migration.run("CREATE INDEX by_v ON a (v)")
+    try migration.run("BEGIN; DROP INDEX by_v")
+    try later.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM a")
+    let written = try start("UPDATE a SET v = 2; COMMIT", in: later)
+    try migration.run("COMMIT")
+    _ = try written()
+    #expect(try earlier.run("SELECT v FROM a") == "2")
+  }
+
   @Test(
     "reads its table at once, and then writes no other one before it",
     arguments: ["ALTER TABLE a ADD w int", "DROP INDEX by_v", "ALTER TABLE c DROP CONSTRAINT to_a"])

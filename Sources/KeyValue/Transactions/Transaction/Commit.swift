@@ -86,7 +86,12 @@ struct Commit {
       throw error
     }
     var readSet = ReadSet(reads.byTablet)
-    if !reads.byTablet.isEmpty { readSet.follow(gateway.catalog) }
+    if !reads.byTablet.isEmpty {
+      if let snapshot = transaction.state.withLock({ $0.snapshot.time }) {
+        readSet.widenReadsOfDroppedIndexes(since: snapshot, in: gateway.catalog)
+      }
+      readSet.follow(gateway.catalog)
+    }
     var commit = Commit(
       transaction: transaction, deadline: deadline, participants: participants,
       validation: ReadValidation(readSet, of: transaction))

@@ -228,11 +228,13 @@ extension SQLError {
 
   static func indexDropped(_ name: String) -> SQLError {
     SQLError(
-      .serializationFailure, "index \"\(name)\" was dropped by another statement", hint: "Run the statement again.")
+      .serializationFailure, "index \"\(name)\" was dropped by another statement", hint: "Run the statement again."
+    ).with(.changedTable)
   }
 
   static func tableChanged(_ name: String) -> SQLError {
     SQLError(
-      .serializationFailure, "table \"\(name)\" was changed during the statement", hint: "Run the statement again.")
+      .serializationFailure, "table \"\(name)\" was changed during the statement", hint: "Run the statement again."
+    ).with(.changedTable)
   }
 }

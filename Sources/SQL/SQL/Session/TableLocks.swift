@@ -19,7 +19,7 @@ enum TableLocks {
       guard alterations.contains(where: { if case .addColumn = $0 { true } else { false } }) else { return }
       awaited = .preparedQuery
     }
-    let relations = syntax.relationsTakenFromReaders(isAlone: session.isAlone)
+    let relations = syntax.relationsTakenFromReaders
     // A step of a definition may hold tables already for which later readers wait.
     if relations.isEmpty || session.place.isPart { return }
     let context = session.bindingContext()
@@ -116,11 +116,10 @@ extension BoundStatement {
 }
 
 extension StatementSyntax {
-  /// A query can do without an index. So only a block waits before it drops one, to keep PostgreSQL's order of transactions.
-  fileprivate func relationsTakenFromReaders(isAlone: Bool) -> [RelationSyntax] {
+  fileprivate var relationsTakenFromReaders: [RelationSyntax] {
     guard lockMode == .accessExclusive else { return [] }
     return switch self {
-    case .dropIndexes(let relations, _, _, _) where !isAlone: relations
+    case .dropIndexes(let relations, _, _, _): relations
     case .dropTables(let relations, _, _), .truncate(let relations, _, _), .lockTables(let relations, _, _): relations
     case .rename(let rename) where [.table, .column, .materializedView].contains(rename.type): [rename.relation]
     case .alterTable(_, let relation, _, _), .moveToSchema(_, let relation, _, _), .refreshView(let relation, _, _):

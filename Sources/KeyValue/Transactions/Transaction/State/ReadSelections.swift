@@ -64,6 +64,27 @@ struct ReadSet {
     }
   }
 
+  /// Replaces the reads of an index that was dropped by a read of its whole table, as PostgreSQL does with predicate locks.
+  mutating func widenReadsOfDroppedIndexes(since snapshot: HybridTime, in catalog: CatalogSnapshot) {
+    guard catalog.lastRetired > snapshot else { return }
+    var widened: [TableID: TableDescriptor] = [:]
+    selections = selections.compactMapValues { all in
+      let kept = all.filter { selection in
+        guard let key = selection.firstKey, let table = catalog.table(ofDroppedIndexWith: key, since: snapshot) else {
+          return true
+        }
+        widened[table.id] = table
+        return false
+      }
+      return kept.isEmpty ? nil : kept
+    }
+    for (_, table) in widened.sorted(by: { $0.key < $1.key }) {
+      for storage in table.storages {
+        for part in catalog.map.parts(of: storage.wholeRange) { add(.ranges([part.range]), in: part.tablet) }
+      }
+    }
+  }
+
   /// Assigns the keys that splits and merges have moved to the tablets that have them now, with all their versions.
   /// - Returns: whether there were any.
   @discardableResult
@@ -89,6 +110,18 @@ struct ReadSet {
     }
     defer { selections = moved }
     return moved != selections
+  }
+}
+
+extension CatalogSnapshot {
+  /// - Returns: nil also where the table has lost or got rows in another way than by writes, which its versions would not show.
+  fileprivate func table(ofDroppedIndexWith key: [UInt8], since snapshot: HybridTime) -> TableDescriptor? {
+    let later = retired.values.filter { $0.until > snapshot }.map(\.relation)
+    guard let index = later.first(where: { $0.holds(StorageID(startOf: key)) }), tables[index.id] == nil,
+      let table = index.indexedTable.flatMap({ tables[$0] }), table.readableFrom <= snapshot,
+      !later.contains(where: { $0.id == table.id }), !parentsOfAttached(since: snapshot).contains(table.id)
+    else { return nil }
+    return table
   }
 }
 
