@@ -37,6 +37,7 @@ replication_factor: 3          # replicas of each tablet: 1, 3, 5 or 7
 node_dead_after: 900           # seconds of silence after which a node's replicas are replaced, if others may have them
 max_clock_skew_ms: 500         # how far the clocks of two nodes may be apart
 loops: 0                       # event loops, and threads for queries; 0 for one on each core that the node may use
+postgres_version: 15           # the dialect of the databases that are created through this node: 15 or 18
 log_level: info                # trace, debug, info, notice, warning, error, critical
 log_format: text               # text or json
 log_min_duration_statement: -1 # log statements that take so long, as 250ms or 2s; -1 for none

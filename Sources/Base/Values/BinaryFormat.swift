@@ -43,7 +43,7 @@ package enum BinaryFormat {
       case .timeTZ: return .bytes(try readZonedTime(bytes).held)
       case .tsvector: return .bytes(try TextVector(binary: bytes).held)
       case .tsquery: return .bytes(try TextQuery(binary: bytes).held)
-      case .jsonpath: return .bytes(try JSONPath(binary: bytes).held)
+      case .jsonpath: return .bytes(try JSONPath(binary: bytes, in: settings.dialect).held)
       default: return .bytes(try HeldBytes.parse(binary: bytes, as: type.kind) ?? bytes)
       }
     case .uuid: return .uuid(UUIDValue(high: try reader.read(), low: try reader.read()))

@@ -33,6 +33,13 @@ package struct CatalogTable: Sendable {
   /// What `unaccent` puts in the place of which characters.
   package static let accents = CatalogTable(catalog_accents())
 
+  /// The rows that PostgreSQL 18 adds to `functions`, or has in the place of those with the same ids.
+  package static let functions18 = CatalogTable(catalog_functions_18())
+  /// The rows that it adds to `aggregates`.
+  package static let aggregates18 = CatalogTable(catalog_aggregates_18())
+  /// All columns of the relations that it adds or changes. A changed one keeps its id.
+  package static let relations18 = CatalogTable(catalog_relations_18())
+
   private let start: UInt
   private let count: Int
 

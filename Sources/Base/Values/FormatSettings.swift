@@ -12,6 +12,7 @@ package struct FormatSettings: Hashable, Sendable {
   /// −15…3; above 0 means the shortest exact digits.
   package var extraFloatDigits: Int
   package var byteaOutput: ByteaOutput
+  package var dialect = Dialect.postgres15
   package var search = SearchSettings()
   /// What `regclass` and its like are read and written by; nil where a value has to do without the catalog.
   package var names: ObjectNames?

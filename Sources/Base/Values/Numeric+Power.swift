@@ -3,7 +3,10 @@ import Glibc
 extension Numeric {
   /// `self ^ exponent`. `0 ^ 0` and `1 ^ NaN` are 1.
   /// - Throws: 2201F for zero to a negative power and a negative number to a fraction, 22003 beyond the limits.
-  public func power(_ exponent: Numeric) throws(SQLError) -> Numeric {
+  public func power(_ exponent: Numeric) throws(SQLError) -> Numeric { try power(exponent, in: .postgres15) }
+
+  /// The dialects differ in the scale of the result, where the exponent is an integer.
+  package func power(_ exponent: Numeric, in dialect: Dialect) throws(SQLError) -> Numeric {
     guard let x = decimal, let y = exponent.decimal else { return try powerBeyondFinite(exponent) }
     if x.isZero, y.isNegative {
       throw SQLError(.invalidArgumentForPower, "zero raised to a negative power is undefined")
@@ -14,7 +17,7 @@ extension Numeric {
         .invalidArgumentForPower, "a negative number raised to a non-integer power yields a complex result")
     }
     if isInteger, let n = y.rounded(scale: 0).smallCoefficient, let n = Int32(exactly: n) {
-      return try Numeric(x.power(Int(n)))
+      return try Numeric(x.power(Int(n), scaleOfExponent: dialect >= .postgres18 ? y.scale : nil))
     }
     if x.isZero { return Numeric(uncheckedDigits: .zero(scale: Numeric.significantDigitsMin)) }
     let result = try Numeric(x.magnitude.power(y))
@@ -48,7 +51,8 @@ extension Numeric {
 extension DecimalDigits {
   /// `self ^ n` for an integer: repeated squaring, with the digits that the result needs. At least 16 digits behind the
   /// point, whatever the result's size: so PostgreSQL 15 has it.
-  func power(_ n: Int) throws(SQLError) -> DecimalDigits {
+  /// - Parameter scaleOfExponent: asks for 16 significant digits instead, as later releases have them.
+  func power(_ n: Int, scaleOfExponent: Int? = nil) throws(SQLError) -> DecimalDigits {
     var estimate = 0.0
     if !isZero {
       var (head, exponent) = (Double(digits[0]), weight * 4)
@@ -59,7 +63,9 @@ extension DecimalDigits {
       estimate = Double(n) * (Glibc.log10(head) + Double(exponent))
     }
     if estimate > Double((Numeric.weightMax + 1) * 4) { throw Numeric.overflow }
-    let scale = min(max(Numeric.significantDigitsMin, self.scale), Numeric.resultScaleMax)
+    let wanted =
+      scaleOfExponent.map { max(Numeric.significantDigitsMin - Int(estimate), $0) } ?? Numeric.significantDigitsMin
+    let scale = min(max(wanted, self.scale), Numeric.resultScaleMax)
     switch n {
     case 0:
       var one = DecimalDigits.one

@@ -28,13 +28,19 @@ package enum TextFormat {
     if text.utf8.count > shortBytesMax { try claim.cover(text.utf8.count * type.kind.parsingFactor) }
     switch type.representation {
     case .boolean: return .bool(try parseBoolean(text))
-    case .int2: return .int2(try parseInteger(text, typeName: "smallint"))
-    case .int4: return .int4(try parseInteger(text, typeName: "integer"))
+    case .int2: return .int2(try parseInteger(text, typeName: "smallint", in: settings.dialect))
+    case .int4: return .int4(try parseInteger(text, typeName: "integer", in: settings.dialect))
     case .int8 where type.kind == .money: return .int8(try MoneyText.parse(text))
-    case .int8: return .int8(try parseInteger(text, typeName: "bigint"))
+    case .int8: return .int8(try parseInteger(text, typeName: "bigint", in: settings.dialect))
     case .float4: return .float4(try FloatText.parse(text, as: Float.self, typeName: "real"))
     case .float8: return .float8(try FloatText.parse(text, as: Double.self, typeName: "double precision"))
-    case .numeric: return .numeric(try Numeric.parse(text))
+    case .numeric:
+      do { return .numeric(try Numeric.parse(text)) } catch {
+        guard settings.dialect >= .postgres18, let decimal = try NumberSpelling.decimal(text),
+          let value = Numeric(decimal)
+        else { throw error }
+        return .numeric(value)
+      }
     case .text:
       switch type.kind {
       case .quotedChar: return .text(QuotedChar(text).text)
@@ -50,7 +56,7 @@ package enum TextFormat {
       case .point: return .bytes(try Point(parsing: text).held)
       case .tsvector: return .bytes(try TextVector(parsing: text).held)
       case .tsquery: return .bytes(try TextQuery(parsing: text).held)
-      case .jsonpath: return .bytes(try JSONPath(parsing: Array(text.utf8)[...]).held)
+      case .jsonpath: return .bytes(try JSONPath(parsing: Array(text.utf8)[...], in: settings.dialect).held)
       default:
         if let held = try HeldBytes.parse(text, as: type.kind) { return .bytes(held) }
         return .bytes(try ByteaText.parse(text))
@@ -302,7 +308,7 @@ extension TextFormat {
   }
 
   private static func parseInteger<T: FixedWidthInteger>(
-    _ text: String, typeName: String
+    _ text: String, typeName: String, in dialect: Dialect
   ) throws(SQLError) -> T {
     var copy = text
     let parsed: (value: Int64, isNumber: Bool, overflowed: Bool) = copy.withUTF8 { bytes in
@@ -325,7 +331,13 @@ extension TextFormat {
       if isNegative { return (value, true, overflowed) }
       return value == .min ? (value, true, true) : (-value, true, overflowed)
     }
-    guard parsed.isNumber else { throw .invalidSyntax(typeName, text) }
+    guard parsed.isNumber else {
+      guard dialect >= .postgres18, let decimal = try NumberSpelling.decimal(text),
+        decimal.utf8.dropFirst(decimal.hasPrefix("-") ? 1 : 0).allSatisfy(\.isASCIIDigit)
+      else { throw .invalidSyntax(typeName, text) }
+      guard let value = T(decimal) else { throw .outOfRange(typeName, text) }
+      return value
+    }
     guard !parsed.overflowed, let value = T(exactly: parsed.value) else { throw .outOfRange(typeName, text) }
     return value
   }
@@ -333,7 +345,7 @@ extension TextFormat {
   /// Object ids are unsigned, and negative input wraps, as in PostgreSQL.
   private static func parseOID(_ text: String) throws(SQLError) -> UInt32 {
     let value: Int64
-    do { value = try parseInteger(text, typeName: "oid") } catch { throw error }
+    do { value = try parseInteger(text, typeName: "oid", in: .postgres15) } catch { throw error }
     if let oid = UInt32(exactly: value) { return oid }
     guard let signed = Int32(exactly: value) else { throw .outOfRange("oid", text) }
     return UInt32(bitPattern: signed)

@@ -5,7 +5,7 @@ extension TableDescriptor {
   package var constraintNames: TextSet {
     TextSet(
       (hasUserKey ? [primaryKey.constraintName] : []) + checks.map(\.name) + foreignKeys.map(\.name)
-        + indexes.filter(\.isConstraint).map(\.name))
+        + indexes.filter(\.isConstraint).map(\.name) + columns.compactMap(\.notNullName))
   }
 }
 

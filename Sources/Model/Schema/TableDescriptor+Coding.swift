@@ -75,8 +75,10 @@ extension ByteWriter {
     write(column.isNotNull)
     writeOptional(column.defaultValue) { $0.write($1) }
     let isFilled = column.readableFrom != .zero
-    write((column.isHidden ? ColumnDescriptor.hiddenMark : 0) | (isFilled ? ColumnDescriptor.filledMark : 0))
+    let marks = (column.isHidden ? ColumnDescriptor.hiddenMark : 0) | (isFilled ? ColumnDescriptor.filledMark : 0)
+    write(marks | (column.notNullName == nil ? 0 : ColumnDescriptor.notNullNameMark))
     if isFilled { writeFixed(column.readableFrom.rawValue) }
+    if let name = column.notNullName { write(name) }
     writeOptional(column.missingValue) { $0.write($1) }
     writeOptional(column.domain) { $0.write($1) }
     writeOptional(column.collation) { $0.writeVarint(UInt64($1)) }
@@ -212,9 +214,11 @@ extension ByteReader {
       id: try readNarrow(), name: try readString(), type: try readSQLType(), isNotNull: try readBool(),
       defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
     let marks = try readByte()
-    guard marks <= ColumnDescriptor.hiddenMark | ColumnDescriptor.filledMark else { throw .malformed(what: "column") }
+    let known = ColumnDescriptor.hiddenMark | ColumnDescriptor.filledMark | ColumnDescriptor.notNullNameMark
+    guard marks & ~known == 0 else { throw .malformed(what: "column") }
     column.isHidden = marks & ColumnDescriptor.hiddenMark != 0
     if marks & ColumnDescriptor.filledMark != 0 { column.readableFrom = HybridTime(rawValue: try readFixed()) }
+    if marks & ColumnDescriptor.notNullNameMark != 0 { column.notNullName = try readString() }
     column.missingValue = try readOptional { reader throws(CodingError) in try reader.readDatum() }
     column.domain = try readOptional { reader throws(CodingError) in try reader.readColumnDomain() }
     column.collation = try readOptional { reader throws(CodingError) in try reader.readTableID().rawValue }
@@ -264,6 +268,7 @@ extension ByteReader {
 extension ColumnDescriptor {
   fileprivate static let hiddenMark: UInt8 = 1
   fileprivate static let filledMark: UInt8 = 2
+  fileprivate static let notNullNameMark: UInt8 = 64
 }
 
 extension PrimaryKey {

@@ -181,6 +181,7 @@ package final class ApusNode: Sendable {
     limits.publishers = subscriptions
     limits.connectionsMax = configuration.connectionsMax
     limits.logMinDurationMilliseconds = configuration.logMinDurationMilliseconds
+    limits.dialectOfNewDatabases = configuration.dialectOfNewDatabases
     limits.tracer = traces?.tracer
     limits.logSlowStatement = { $0.write(to: logger) }
     limits.logReplay = { $0.write(to: logger) }

@@ -6,6 +6,7 @@ import Scheduling
 import SessionState
 import Tablet
 import Transport
+import Values
 import Yams
 
 /// How an operator describes one node: by a YAML file, the environment and flags, in that order of rising strength.
@@ -76,6 +77,7 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var logFormat = LogFormat.text
   /// Statements that take so long are logged; negative for none.
   package var logMinDurationMilliseconds = -1
+  package var dialectOfNewDatabases = Dialect.postgres15
   /// The URL of an OpenTelemetry collector; empty for none.
   package var traceEndpoint = ""
   package var traceSampleRate = 0.01
@@ -223,6 +225,13 @@ extension NodeConfiguration {
         throw ConfigurationError("log_min_duration_statement is \"\(value)\"; it must be a time, as 250ms or 2s, or -1")
       }
       configuration.logMinDurationMilliseconds = settings.logMinDurationMilliseconds
+    },
+    Key(name: "postgres_version", help: "The dialect of the databases that are created through this node: 15 or 18.") {
+      configuration, value throws(ConfigurationError) in
+      guard let dialect = Dialect(named: value) else {
+        throw ConfigurationError("postgres_version is \"\(value)\"; it must be 15 or 18")
+      }
+      configuration.dialectOfNewDatabases = dialect
     },
     optional("trace_endpoint", "The URL of a collector that takes traces as OTLP over HTTP.") { $0.traceEndpoint = $1 },
     Key(name: "trace_sample_rate", help: "The share of transactions without a traceparent that are traced, 0 to 1.") {

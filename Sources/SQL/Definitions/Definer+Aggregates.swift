@@ -78,7 +78,8 @@ extension Definer {
     typealias Candidate = (id: UInt32, types: [TypeKind], result: TypeKind, isStrict: Bool)
     var all: [Candidate] = []
     if name.count == 1 || name[0] == "pg_catalog" {
-      for own in FunctionCatalog.functions(named: name.last ?? "") where own.kind == .function && !own.returnsSet {
+      for own in FunctionCatalog.functions(named: name.last ?? "", in: facts.dialect)
+      where own.kind == .function && !own.returnsSet {
         all.append((own.id.rawValue, own.argumentTypes, own.returnType, own.isStrict))
       }
     }

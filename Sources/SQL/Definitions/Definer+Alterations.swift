@@ -240,6 +240,7 @@ extension Definer {
       try await requireAll(table.id, check, changes)
       return try await markValidated(name, of: table.id, changes)
     }
+    if NotNullDefiner(definer: self, changes: changes).constraint(named: name, of: table) != nil { return }
     guard table.foreignKeys.contains(where: { $0.name == name }) else {
       throw SQLError(
         .undefinedObject, "constraint \"\(name)\" of relation \"\(table.name)\" does not exist")
@@ -318,6 +319,7 @@ extension Definer {
   func dropConstraint(
     _ name: String, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) -> Bool {
+    if try await NotNullDefiner(definer: self, changes: changes).drop(name, of: table) { return true }
     if table.partition != nil { return try await dropConstraint(name, ofPartition: table, changes) }
     guard changes.catalog.presented(table).constraintNames.contains(name) else { return false }
     if table.checks.contains(where: { $0.name == name }) {

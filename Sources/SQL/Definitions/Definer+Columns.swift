@@ -236,7 +236,11 @@ extension Definer {
     }
     if column.isNotNull == isNotNull { return }
     try await changes.redefine(table.id) { table throws(SQLError) in
-      if let position = table.position(ofColumn: column.id) { table.columns[position].isNotNull = isNotNull }
+      guard let position = table.position(ofColumn: column.id) else { return }
+      table.columns[position].isNotNull = isNotNull
+      guard !isNotNull, let name = table.columns[position].notNullName else { return }
+      table.comments[.constraint(name)] = nil
+      table.columns[position].notNullName = nil
     }
     if isNotNull { try await requireNoNulls(in: position, of: table.id, changes) }
   }
@@ -360,6 +364,7 @@ extension Definer {
       throw SQLError(
         .duplicateColumn, "column \"\(new)\" of relation \"\(relation.name)\" already exists")
     }
+    try await NotNullDefiner(definer: self, changes: changes).keepNames(of: relation)
     try await keepIndexNames(of: changes.catalog.partitions(of: relation), changes)
     try await changes.renameInPublications(name, of: relation, to: new)
     try await changes.renameInStatisticsObjects(name, of: relation, to: new)

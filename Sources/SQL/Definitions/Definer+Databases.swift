@@ -32,6 +32,10 @@ extension Definer {
     record.access.owner = owner.id
     try requireFree(databaseName: name)
     database.locale = try await locale(options, copying: template)
+    database.dialect =
+      template.map { facts.databaseObject($0, in: catalog).database?.dialect ?? .postgres15 }
+      ?? session.dialectOfNewDatabases
+    if database.dialect > .postgres15 { try DialectChange.requireKnown(database.dialect.name, in: catalog) }
     try requireStorable(database)
     record.database = database
     record.tablespace = try tablespace(options, copying: template)

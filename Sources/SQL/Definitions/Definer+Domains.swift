@@ -50,6 +50,9 @@ extension Definer {
         check.isValidated = !constraint.skipsValidation
         domain.checks.append(check)
         if !constraint.skipsValidation { added = ColumnDomain.Rule(domain: found.id, check: check) }
+      case .dropConstraint(DerivedName.of(found.name, [], "not_null"), _)
+      where domain.isNotNull && facts.dialect >= .postgres18:
+        domain.isNotNull = false
       case .dropConstraint(let constraint, let ifExists):
         if ifExists, !domain.checks.contains(where: { $0.name == constraint }) {
           return try await skip("constraint \"\(constraint)\" of domain \"\(found.name)\" does not exist")

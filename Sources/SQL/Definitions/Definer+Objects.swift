@@ -157,6 +157,8 @@ extension Definer {
       }
       try await renameColumn(rename.part ?? "", of: found, to: rename.name, changes)
     case .constraint:
+      try await NotNullDefiner(definer: self, changes: changes).keep(rename.part ?? "", of: found)
+      let found = catalog.tables[found.id] ?? found
       if let held = constraint(named: rename.part ?? "", of: found) {
         return try await self.rename(held, of: found, to: rename.name, changes)
       }
@@ -180,6 +182,7 @@ extension Definer {
         }
       }
       if found.partition != nil { try await keepIndexNames(of: [found], changes) }
+      try await NotNullDefiner(definer: self, changes: changes).keepNames(of: found)
       try await changes.redefine(found.id) { $0.name = rename.name }
     }
   }
@@ -236,7 +239,10 @@ extension Definer {
       guard let relation = bindingContext().object(comment.relation) else {
         throw SQLError(.undefinedTable, "relation \"\(comment.relation.name)\" does not exist")
       }
-      found = catalog.presented(relation)
+      if comment.type == .constraint {
+        try await NotNullDefiner(definer: self, changes: changes).keep(comment.part ?? "", of: relation)
+      }
+      found = catalog.presented(changes.catalog.tables[relation.id] ?? relation)
     case .function:
       guard let name = comment.function, let object = try function(name) else { return }
       found = object
@@ -293,6 +299,7 @@ extension TableDescriptor {
       throw SQLError(.duplicateObject, "constraint \"\(new)\" for relation \"\(self.name)\" already exists")
     }
     if primaryKey.constraintName == name { primaryKey.constraintName = new }
+    for index in columns.indices where columns[index].notNullName == name { columns[index].notNullName = new }
     for index in checks.indices where checks[index].name == name { checks[index].name = new }
     for index in foreignKeys.indices where foreignKeys[index].name == name { foreignKeys[index].name = new }
     for index in indexes.indices where indexes[index].name == name { indexes[index].name = new }

@@ -20,6 +20,8 @@ package protocol DefiningSession {
   /// With the changes of the session's transaction.
   var catalog: CatalogSnapshot { get }
   var hasNoSavepoint: Bool { get }
+  /// A setting of the node.
+  var dialectOfNewDatabases: Dialect { get }
   /// The session's transaction, if the data plane knows of it yet.
   var openTransaction: (any Transaction)? { get }
 

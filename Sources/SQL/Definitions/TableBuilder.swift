@@ -4,6 +4,7 @@ import Expressions
 import Keys
 import Schema
 import Syntax
+import SystemCatalog
 import Values
 
 /// Turns CREATE TABLE into a table to be made.
@@ -48,6 +49,10 @@ struct TableBuilder {
     try builder.add(column)
     guard var made = builder.columns.first else { throw SQLError(.internalError, "a column without a descriptor") }
     try context.catalog.requireNestable(made.type, in: table)
+    if let name = made.notNullName, table.constraintNames.contains(name) || table.notNullConstraint(named: name) != nil
+    {
+      throw .constraintExists(name, on: table.name)
+    }
     made.id = table.nextColumnID
     var sequence = builder.sequences.first
     sequence?.column = made.id
@@ -116,6 +121,7 @@ struct TableBuilder {
 
   private mutating func copyColumns(_ like: TableLikeSyntax) throws(SQLError) {
     let source = try source(of: like)
+    let notNulls = context.catalog.listedNotNulls(of: source, in: context.dialect)
     for column in source.visibleColumns {
       if columns.contains(where: { $0.name == column.name }) {
         throw SQLError(
@@ -124,6 +130,7 @@ struct TableBuilder {
       var copied = ColumnDescriptor(
         id: UInt16(columns.count + 1), name: column.name, type: column.type, isNotNull: column.isNotNull,
         defaultValue: nil)
+      copied.notNullName = notNulls.first { $0.table.columns[$0.columns[0]].id == column.id }?.name
       (copied.domain, copied.collation) = (column.domain, column.collation)
       switch column.defaultValue {
       case .expression, .nextValue: if like.options.contains(.defaults) { copied.defaultValue = column.defaultValue }
@@ -364,7 +371,10 @@ struct TableBuilder {
           at: constraint.location)
       }
       columns[column].defaultValue = .toBeGenerated
-    case .notNull: if let column { columns[column].isNotNull = true }
+    case .notNull:
+      guard let column else { break }
+      columns[column].isNotNull = true
+      if let name = constraint.name, context.dialect >= .postgres18 { try nameNotNull(of: column, name) }
     case .defaultValue(let value): if let column { try setDefault(value, of: column, at: constraint.location) }
     case .identity(let always, let options):
       guard let column else { break }
@@ -399,6 +409,14 @@ struct TableBuilder {
       }
     case .unsupported(let what): throw .unsupported(what, at: constraint.location)
     }
+  }
+
+  private mutating func nameNotNull(of column: Int, _ name: String) throws(SQLError) {
+    if let other = columns[column].notNullName, other != name {
+      throw SQLError(.internalError, "conflicting not-null constraint names \"\(other)\" and \"\(name)\"")
+    }
+    columns[column].notNullName = name
+    guard columns.count(where: { $0.notNullName == name }) == 1 else { throw .constraintExists(name, on: tableName) }
   }
 
   private mutating func setDefault(

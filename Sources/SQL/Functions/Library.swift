@@ -52,5 +52,6 @@ package func makeLibrary() -> FunctionLibrary {
   library.defineSystemFunctions()
   library.defineServerFunctions()
   library.defineLaterFunctions()
+  library.defineFunctionsOf18()
   return library
 }

@@ -1,6 +1,6 @@
 import Values
 
-/// A relation of `pg_catalog` or `information_schema` as PostgreSQL 15 has it: its id and its columns.
+/// A relation of `pg_catalog` or `information_schema` as PostgreSQL has it: its id and its columns.
 package struct SystemRelation: Sendable {
   package struct Column: Sendable {
     package var name: String
@@ -15,9 +15,14 @@ package struct SystemRelation: Sendable {
   package var isView: Bool
   package var columns: [Column]
 
-  package static let all: [SystemRelation] = {
+  /// Those of PostgreSQL 15.
+  package static let all = read(.relations)
+  /// Those that PostgreSQL 18 adds, or has with other columns.
+  package static let changedIn18 = read(.relations18)
+
+  private static func read(_ table: CatalogTable) -> [SystemRelation] {
     var relations: [SystemRelation] = []
-    _ = CatalogTable.relations.rows { row in
+    _ = table.rows { row in
       let (schema, name, oid, kind) = (row.text(), row.text(), row.number(), row.character())
       row.skip()
       let (column, type, isNotNull) = (row.text(), row.number(), row.flag())
@@ -27,10 +32,11 @@ package struct SystemRelation: Sendable {
       relations[relations.count - 1].columns.append(Column(column, Self.type(type), isNotNull: isNotNull))
     }
     return relations
-  }()
+  }
 
-  package static func named(_ name: String, in schema: String) -> SystemRelation? {
-    all.first { $0.name == name && $0.schema == schema }
+  package static func named(_ name: String, in schema: String, of dialect: Dialect = .postgres15) -> SystemRelation? {
+    func isIt(_ relation: SystemRelation) -> Bool { relation.name == name && relation.schema == schema }
+    return (dialect >= .postgres18 ? changedIn18.first(where: isIt) : nil) ?? all.first(where: isIt)
   }
 
   /// The domains of `information_schema` are sent as the types that they are made of.

@@ -15,6 +15,8 @@ package struct SessionFacts: Sendable {
   package var loginRole = RoleID.superuser
   /// That of its database, which never changes.
   package var locale = DatabaseLocale()
+  /// That of its database at the login.
+  package var dialect = Dialect.postgres15
   /// Whether its client has asked for the replication protocol.
   package var isForReplication = false
   /// Whether it applies the changes of a subscription.
@@ -39,11 +41,12 @@ package struct SessionFacts: Sendable {
 
 /// What the server says it is: clients choose their SQL by it.
 package enum ServerVersion {
-  package static let number = "15.1"
-  package static let numeric = 150_001
   /// The number of this release of Apus. The program and its packages take it from here.
   package static let release = "0.3.0"
-  package static var text: String { "PostgreSQL \(number) (Apus \(release)) on \(platform), 64-bit" }
+
+  package static func text(in dialect: Dialect) -> String {
+    "PostgreSQL \(dialect.version) (Apus \(release)) on \(platform), 64-bit"
+  }
 
   private static var platform: String {
     #if arch(x86_64)

@@ -34,14 +34,19 @@ package struct SettingDefinition: Sendable {
   package var summary: String
   /// Where other values would need a feature that is not here: the values that can be set.
   var supportedValues: [String]?
+
+  func exists(in dialect: Dialect) -> Bool {
+    !(dialect >= .postgres18 ? DialectSettings.removedNames : DialectSettings.addedNames).contains(name)
+  }
 }
 
 enum SettingCatalog {
   /// The settings that Apus acts on.
   static let own: [SettingDefinition] = make() + SearchSettings.definitions
-  static let definitions = (own + PostgresSettings.definitions + VectorSettings.definitions).sorted {
-    $0.name.lowercased() < $1.name.lowercased()
-  }
+  static let definitions = (own + PostgresSettings.definitions + VectorSettings.definitions + DialectSettings.added)
+    .sorted {
+      $0.name.lowercased() < $1.name.lowercased()
+    }
   static let byName: [String: SettingDefinition] = Dictionary(
     uniqueKeysWithValues: definitions.map { ($0.name.lowercased(), $0) })
 
@@ -90,6 +95,9 @@ enum SettingCatalog {
       setting(
         DatabaseDescriptor.jobsSetting, .boolean, "on", client,
         "Enables the jobs of a database, and the expiry of its rows."),
+      setting(
+        Dialect.setting, .choice(Dialect.allCases.map(\.name)), Dialect.postgres15.name, readOnly: true, preset,
+        "Shows the release of PostgreSQL whose SQL, functions and catalogs the database has."),
       setting("cron.timezone", .string, "GMT", readOnly: true, preset, "Shows the time zone of schedules."),
       setting(
         "apus.optimize", .boolean, "on", client, "Enables the rules that make statements faster and change no result."),
@@ -201,11 +209,11 @@ enum SettingCatalog {
         "server_encoding", .string, "UTF8", readOnly: true, reported: true, preset,
         "Shows the server (database) character set encoding."),
       setting(
-        "server_version", .string, ServerVersion.number, readOnly: true, reported: true, preset,
+        "server_version", .string, Dialect.postgres15.version, readOnly: true, reported: true, preset,
         "Shows the server version."),
       setting(
-        "server_version_num", .integer(ServerVersion.numeric...ServerVersion.numeric, unit: nil),
-        String(ServerVersion.numeric), readOnly: true, preset, "Shows the server version as an integer."),
+        "server_version_num", .integer(Dialect.postgres15.versionNumber...Dialect.postgres15.versionNumber, unit: nil),
+        String(Dialect.postgres15.versionNumber), readOnly: true, preset, "Shows the server version as an integer."),
       setting(
         "session_authorization", .string, "", readOnly: true, reported: true, preset, "Shows the session user name."),
       setting(

@@ -10,13 +10,15 @@ package struct SettingParser {
   let format: FormatSettings
 
   /// Nil for a name with a dot, which is the client's own.
-  static func changeable(_ name: String) throws(SQLError) -> SettingDefinition? {
+  func changeable(_ name: String) throws(SQLError) -> SettingDefinition? {
     let key = name.lowercased()
-    guard let definition = SettingCatalog.byName[key] else {
-      guard key.utf8.contains(UInt8(ascii: ".")), !key.hasPrefix("."), !key.hasSuffix(".") else { throw unknown(name) }
+    guard let definition = SettingCatalog.byName[key], definition.exists(in: format.dialect) else {
+      guard key.utf8.contains(UInt8(ascii: ".")), !key.hasPrefix("."), !key.hasSuffix(".") else {
+        throw Self.unknown(name)
+      }
       return nil
     }
-    if definition.isReadOnly { throw readOnly(definition.name) }
+    if definition.isReadOnly { throw Self.readOnly(definition.name) }
     return definition
   }
 
@@ -37,7 +39,7 @@ package struct SettingParser {
 
   /// The value in the form in which it is kept and shown.
   func accepted(_ name: String, _ value: String) throws(SQLError) -> String {
-    guard let definition = try Self.changeable(name) else { return value }
+    guard let definition = try changeable(name) else { return value }
     let kept = try parsed(value, as: definition)
     guard let supported = definition.supportedValues, !supported.contains(kept) else { return kept }
     throw .unsupported("\(definition.name) = \(kept)", hint: "Leave it at \"\(definition.initial)\".")

@@ -20,6 +20,7 @@ package struct Settings: Sendable {
   }
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
   package var format: FormatSettings { box.parts.format }
+  package var dialect: Dialect { box.parts.format.dialect }
   package private(set) var clientEncoding = ClientEncoding.utf8
   /// `search_path`, with `$user` and `pg_temp`.
   package var writtenPath: [String] { box.parts.writtenPath }
@@ -138,7 +139,8 @@ package struct Settings: Sendable {
   private func shown(_ key: String) -> String? {
     if isOnStandby, key == "in_hot_standby" || key == "transaction_read_only" { return "on" }
     if let name = TransactionCharacteristics.Name(rawValue: key) { return currentCharacteristics.shown(name) }
-    return box.parts.roles.shown(key) ?? values[key] ?? SettingCatalog.byName[key]?.initial
+    return box.parts.roles.shown(key) ?? values[key]
+      ?? SettingCatalog.byName[key].flatMap { $0.exists(in: dialect) ? $0.initial : nil }
   }
 
   private var valuesWithRoles: [String: String] { values.all.merging(box.parts.roles.values) { _, new in new } }
@@ -172,7 +174,7 @@ package struct Settings: Sendable {
 
   /// Every setting, in order of name.
   package var all: [(definition: SettingDefinition, value: String, resetValue: String)] {
-    SettingCatalog.definitions.map {
+    SettingCatalog.definitions.filter { $0.exists(in: dialect) }.map {
       let key = $0.name.lowercased()
       return ($0, shown(key) ?? "", resetValue(key))
     }
@@ -209,6 +211,18 @@ package struct Settings: Sendable {
     }
   }
 
+  /// Takes the dialect of the session's database, before any other setting. No statement changes it.
+  package mutating func start(in dialect: Dialect) {
+    guard dialect != self.dialect else { return }
+    let shown = [
+      Dialect.setting: dialect.name, "server_version": dialect.version,
+      "server_version_num": String(dialect.versionNumber),
+    ]
+    for key in DialectSettings.removedNames.union(shown.keys) { initial[key] = shown[key] }
+    values = SettingValues(initial)
+    settle()
+  }
+
   /// What the names and values of a session's settings may take together: a client can make up any number of them.
   private static let bytesMax = 1 << 20
 
@@ -229,7 +243,7 @@ package struct Settings: Sendable {
     if let value {
       stored = try parser.accepted(name, value)
     } else {
-      _ = try SettingParser.changeable(name)
+      _ = try parser.changeable(name)
       stored = resetValue(key)
     }
     try requireRoom(for: stored, as: key)
@@ -444,6 +458,7 @@ package struct Settings: Sendable {
     }
     convertsText = clientEncoding.converts
     format.search = SearchSettings(current)
+    format.dialect = Dialect(named: current(Dialect.setting)) ?? .postgres15
     hasStandardStrings = current("standard_conforming_strings") != "off"
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex

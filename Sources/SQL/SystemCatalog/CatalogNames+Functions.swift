@@ -27,6 +27,7 @@ extension CatalogNames {
     case "pg_get_constraintdef":
       if let trigger = trigger(ofConstraint: oid) { return .text("TRIGGER" + (trigger.deferral ?? .never).shown) }
       guard let constraint = listedConstraint(oid) else {
+        if owner(of: oid)?.domain?.isNotNull == true { return .text("NOT NULL") }
         let checks = catalog.tables.objects(.part(oid)).compactMap { object in
           object.domain?.checks.first { object.partIDs[.constraint($0.name)] == oid }
         }
@@ -62,7 +63,19 @@ extension CatalogNames {
     case "to_regnamespace": return try found(arguments, as: .regnamespace)
     case "to_regproc": return try found(arguments, as: .regproc)
     case "to_regtype": return try found(arguments, as: .regtype)
-    case "pg_input_is_valid": return try isValidInput(arguments)
+    case "pg_input_is_valid": return .bool(try inputError(arguments, for: function) == nil)
+    case "pg_input_error_info":
+      let error = try inputError(arguments, for: function)
+      let texts = [error?.message, error?.detail, error?.hint, error?.state.code]
+      let fields = ["message", "detail", "hint", "sql_error_code"].map { RecordValue.Field(name: $0, type: .text) }
+      return .record(RecordValue(texts.map(InformationSchema.text), fields: fields))
+    case "pg_basetype":
+      if let domain = catalog.tables[TableID(oid)]?.domain { return .oid(domain.type.oid) }
+      return TypeCatalog.kind(oid: oid) == nil && catalog.declaredType(oid: oid) == nil ? .null : first
+    case "to_regtypemod":
+      guard case .text(let name) = first, try !found(arguments, as: .regtype).isNull else { return .null }
+      let (type, declared) = try self.type(named: name)
+      return .int4(declared == nil ? TypeCatalog.typmod(type) : -1)
     case "pg_get_ruledef": return ruleDefinition(oid, isPretty: arguments.flag(1))
     case "pg_collation_actual_version": return try actualVersion(ofCollation: oid)
     case "pg_tablespace_location": return .text("")

@@ -102,7 +102,7 @@ extension CatalogNames {
       if kind == "sequence", found?.sequence == nil {
         throw SQLError(.wrongObjectType, "\"\(name(of: oid, as: .regclass) ?? "")\" is not a sequence")
       }
-      guard let view = VirtualTables.standard.table(oid: oid) else { return found ?? builtIn(.table, []) }
+      guard let view = views.table(oid: oid) else { return found ?? builtIn(.table, []) }
       let isOpen = facts.rights(of: .everyone, in: catalog).allowsReading(systemRelation: view.name, in: view.schema)
       var object = builtIn(.table, isOpen ? .select : [])
       object.name = view.name

@@ -28,16 +28,16 @@ extension CatalogNames {
     }
   }
 
-  /// `pg_input_is_valid`.
+  /// Why a text is no value of a type; nil if it is one.
   /// - Parameter arguments: the text, the name of the type, and the session's `DateStyle`.
-  func isValidInput(_ arguments: [Datum]) throws(SQLError) -> Datum {
+  func inputError(_ arguments: [Datum], for function: String) throws(SQLError) -> SQLError? {
     guard arguments.count == 3, case .text(let text) = arguments[0], case .text(let name) = arguments[1],
       case .text(let style) = arguments[2]
-    else { return .null }
+    else { throw Datum.mismatch("text") }
     let (type, declared) = try self.type(named: name)
     let domain = declared.flatMap(catalog.columnDomain)
     guard domain?.needsSession != true, type.representation != .none else {
-      throw .unsupported("pg_input_is_valid for the type \(name)")
+      throw .unsupported("\(function) for the type \(name)")
     }
     var format = bindingContext.format
     _ = format.setDateStyle(style)
@@ -46,10 +46,10 @@ extension CatalogNames {
       let value = try TextFormat.parse(text, as: type.forInput, settings: format, now: 0)
         .applyingModifier(of: type, explicitCast: false)
       try domain?.check(value, context)
-      return .bool(true)
+      return nil
     } catch {
       if error.state == .featureNotSupported { throw error }
-      return .bool(false)
+      return error
     }
   }
 

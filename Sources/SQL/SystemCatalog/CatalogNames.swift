@@ -15,7 +15,7 @@ package final class CatalogNames: ObjectNames.Source {
   /// Those that clients can connect to.
   let databases: @Sendable () -> [(oid: UInt32, name: String)]
   package let roles: (current: RoleID, session: RoleID)
-  private let views = VirtualTables.standard
+  var views: VirtualTables { .of(facts.dialect) }
 
   package init(
     catalog: CatalogSnapshot, searchPath: SearchPath, facts: SessionFacts,
@@ -39,6 +39,7 @@ package final class CatalogNames: ObjectNames.Source {
   func owner(of oid: UInt32) -> TableDescriptor? {
     // A table has the ids of what its partitions have of their own, too.
     if let partition = catalog.partitionPartIndex.owners[oid] { return catalog.tables[partition] }
+    if facts.dialect >= .postgres18, let own = NotNullConstraint.owners(of: oid, in: catalog).first { return own }
     return catalog.tables.objects(.part(oid)).first { ($0.isTable || $0.partition != nil) && !$0.isOfOtherDatabase }
       ?? catalog.tables[TableID(oid)]?.indexedTable.flatMap { catalog.tables[$0] }
   }
@@ -48,7 +49,7 @@ package final class CatalogNames: ObjectNames.Source {
   }
 
   func listedConstraint(_ oid: UInt32) -> ListedConstraint? {
-    owner(of: oid).flatMap { catalog.listedConstraints(of: $0).first { $0.oid == oid } }
+    owner(of: oid).flatMap { catalog.listedConstraints(of: $0, in: facts.dialect).first { $0.oid == oid } }
   }
 
   // MARK: - From ids to names
@@ -230,6 +231,7 @@ package final class CatalogNames: ObjectNames.Source {
   package var bindingContext: BindingContext {
     var format = FormatSettings.standard
     format.names = ObjectNames(self)
+    format.dialect = facts.dialect
     return BindingContext(
       catalog: catalog, virtualTables: views, searchPath: searchPath, format: format, now: 0, facts: facts)
   }

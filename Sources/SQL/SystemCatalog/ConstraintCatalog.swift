@@ -70,11 +70,12 @@ enum ConstraintCatalog {
       return .array(ArrayValue(positions.map { .int2(Int16(clamping: $0 + 1)) }, of: .int2))
     }
     let all = input.objects.filter { $0.isTable || $0.partition != nil }.flatMap {
-      input.catalog.listedConstraints(of: $0)
+      input.catalog.listedConstraints(of: $0, in: input.facts.dialect)
     }
     return all.map { listed -> Row in
       let key = listed.foreignKey
-      let isInherited = listed.kind == .check || listed.parent != nil || key != nil && listed.table.partitioning != nil
+      let isCondition = listed.kind == .check || listed.kind == .notNull
+      let isInherited = isCondition || listed.parent != nil || key != nil && listed.table.partitioning != nil
       let row: Row = [
         .oid(listed.oid), .text(listed.name), .oid(RelationCatalog.schemaOID(listed.table.schema, in: input.catalog)),
         .text(listed.kind.rawValue), .bool(listed.deferral.isDeferrable), .bool(listed.deferral == .initially),
@@ -83,11 +84,11 @@ enum ConstraintCatalog {
         .text(key?.onDelete.letter ?? " "), .text(key.map { $0.isMatchFull ? "f" : "s" } ?? " "),
         .bool(listed.parent == nil),
         numbers(listed.columns), numbers(key?.referencedColumns), listed.condition.map { .text($0) } ?? .null,
-        .oid(0), .int4(listed.parent == nil ? 0 : 1), .oid(listed.kind == .check ? 0 : listed.parent ?? 0),
+        .oid(0), .int4(listed.parent == nil ? 0 : 1), .oid(isCondition ? 0 : listed.parent ?? 0),
         numbers(key?.columnsSetOnDelete), .bool(!isInherited),
       ]
       return row + operators(of: listed, in: input.catalog)
-    } + OwnCatalog.constraints(of: input.objects(.valueType), in: input.catalog)
+    } + OwnCatalog.constraints(of: input.objects(.valueType), in: input.catalog, input.facts.dialect)
       + TriggerCatalog.constraints(of: input.objects, in: input.catalog)
   }
 
@@ -168,7 +169,7 @@ enum ConstraintCatalog {
       rows += input.catalog.listedTriggers(of: object).flatMap(TriggerCatalog.dependencies)
       rows += Dependencies(of: object, input).rows
       guard object.isTable || object.partition != nil else { continue }
-      for constraint in input.catalog.listedConstraints(of: object) {
+      for constraint in input.catalog.listedConstraints(of: object, in: input.facts.dialect) {
         for column in constraint.columns {
           rows.append(row(constraints, constraint.oid, on: classes, oid, column: column + 1, "a"))
         }
@@ -176,7 +177,7 @@ enum ConstraintCatalog {
         case .primaryKey, .unique, .exclusion:
           rows.append(row(classes, constraint.index, on: constraints, constraint.oid, "i"))
         case .foreignKey: rows.append(row(constraints, constraint.oid, on: classes, constraint.index, "n"))
-        case .check: break
+        case .check, .notNull: break
         }
       }
     }

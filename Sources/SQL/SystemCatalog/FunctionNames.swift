@@ -17,7 +17,8 @@ extension CatalogNames {
   }
 
   private func functions(named name: String) -> [Overload] {
-    let known = FunctionCatalog.functions(named: name) + FunctionCatalog.extensionFunctions(named: name)
+    let known =
+      FunctionCatalog.functions(named: name, in: facts.dialect) + FunctionCatalog.extensionFunctions(named: name)
     let builtIn = known.compactMap { function in
       let schema = name.hasPrefix("_pg_") ? "information_schema" : catalog.schema(ofBuiltIn: function.id.rawValue)
       return schema.map { Overload(oid: function.id.rawValue, schema: $0, types: function.argumentTypes.map(\.oid)) }

@@ -99,7 +99,7 @@ enum InformationSchema {
       }
     }
     for view in input.systemRelations {
-      let required = view.requiredColumns
+      let required = view.requiredColumns(in: input.facts.dialect)
       for (index, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
         rows.append(
           row(view.schema, view.name, column.name, index + 1, column.type, isNotNull: required.contains(column.name)))

@@ -22,12 +22,16 @@ enum InformationSchemaConformance {
         ("T175", "Generated columns", yes), ("T211", "Basic trigger capability", no), ("T271", "Savepoints", yes),
         ("T491", "LATERAL derived table", yes), ("T613", "Sampling", no),
       ]),
-    table(
-      "sql_implementation_info", "implementation_info", "character_value",
-      [
-        ("17", "DBMS NAME", .text("PostgreSQL")), ("18", "DBMS VERSION", .text(ServerVersion.number)),
-        ("10003", "CATALOG NAME", .text("Y")),
-      ]),
+    VirtualTable(
+      "sql_implementation_info", in: schema, from: .program,
+      ["implementation_info_id", "implementation_info_name", "character_value"]
+    ) { input in
+      let rows = [
+        ["17", "DBMS NAME", "PostgreSQL"], ["18", "DBMS VERSION", input.facts.dialect.version],
+        ["10003", "CATALOG NAME", "Y"],
+      ]
+      return rows.map { $0.map(Datum.text) }
+    },
     VirtualTable("sql_sizing", in: schema, from: .program, ["sizing_id", "sizing_name", "supported_value"]) { _ in
       let names: [(Int32, String)] = [
         (30, "COLUMN NAME"), (31, "CURSOR NAME"), (32, "SCHEMA NAME"), (35, "TABLE NAME"), (10_005, "IDENTIFIER"),

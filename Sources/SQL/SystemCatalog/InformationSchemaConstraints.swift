@@ -14,9 +14,14 @@ enum InformationSchemaConstraints {
   private static func text(_ value: String?) -> Datum { InformationSchema.text(value) }
   private static func yes(_ isSo: Bool) -> Datum { InformationSchema.yes(isSo) }
 
-  /// The names that PostgreSQL 15 makes up for columns that are NOT NULL, with their columns.
-  private static func notNulls(of table: TableDescriptor, in catalog: CatalogSnapshot) -> [(name: String, String)] {
-    let schema = RelationCatalog.schemaOID(table.schema, in: catalog)
+  /// The names of `NOT NULL` constraints, with their columns. PostgreSQL 15 makes them up.
+  private static func notNulls(of table: TableDescriptor, _ input: VirtualTables.Input) -> [(name: String, String)] {
+    if input.facts.dialect >= .postgres18 {
+      return input.catalog.listedNotNulls(of: table, in: .postgres18).map {
+        ($0.name, $0.table.columns[$0.columns[0]].name)
+      }
+    }
+    let schema = RelationCatalog.schemaOID(table.schema, in: input.catalog)
     return table.columns.enumerated().filter { $0.element.isNotNull && !$0.element.isHidden }.map {
       ("\(schema)_\(table.id.rawValue)_\($0.offset + 1)_not_null", $0.element.name)
     }
@@ -41,7 +46,7 @@ enum InformationSchemaConstraints {
       for listed in input.catalog.listedConstraints(of: table) {
         switch listed.kind {
         case .check: add(listed.name, "CHECK")
-        case .exclusion: break
+        case .exclusion, .notNull: break
         case .primaryKey: add(listed.name, "PRIMARY KEY")
         case .unique:
           add(
@@ -50,7 +55,7 @@ enum InformationSchemaConstraints {
         case .foreignKey: add(listed.name, "FOREIGN KEY", listed.foreignKey?.deferral ?? .never)
         }
       }
-      for column in notNulls(of: table, in: input.catalog) { add(column.name, "CHECK") }
+      for column in notNulls(of: table, input) { add(column.name, "CHECK") }
     }
     return rows
   }
@@ -107,18 +112,26 @@ enum InformationSchemaConstraints {
     ["constraint_catalog", "constraint_schema", "constraint_name", "check_clause"]
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: ["public"], facts: input.facts)
+    let isOf18 = input.facts.dialect >= .postgres18
+    func clause(_ condition: String) -> String {
+      isOf18 ? names.naming(condition) : "(\(names.naming(condition)))"
+    }
     var ofDomains: [Row] = []
     for object in input.objects(.valueType) where input.rights.owns(object) {
       for check in object.domain?.checks ?? [] {
-        let clause = "(\(names.naming(check.condition)))"
-        ofDomains.append([.text(input.facts.database), .text(object.schema), .text(check.name), .text(clause)])
+        ofDomains.append([
+          .text(input.facts.database), .text(object.schema), .text(check.name), .text(clause(check.condition)),
+        ])
       }
+      guard isOf18, object.domain?.isNotNull == true else { continue }
+      let name = DerivedName.of(object.name, [], "not_null")
+      ofDomains.append([.text(input.facts.database), .text(object.schema), .text(name), .text("VALUE IS NOT NULL")])
     }
     let ofTables: [Row] = input.visibleTables.flatMap { table in
       let checks =
         input.catalog.listedConstraints(of: table).filter { $0.kind == .check }
-        .map { ($0.name, "(\(names.naming($0.condition ?? "")))") }
-        + notNulls(of: table, in: input.catalog).map { ($0.name, "\(Deparser.quoted($0.1)) IS NOT NULL") }
+        .map { ($0.name, clause($0.condition ?? "")) }
+        + notNulls(of: table, input).map { ($0.name, "\(isOf18 ? $0.1 : Deparser.quoted($0.1)) IS NOT NULL") }
       return checks.map { check -> Row in
         [.text(input.facts.database), .text(table.schema), .text(check.0), .text(check.1)]
       }
@@ -143,7 +156,8 @@ enum InformationSchemaConstraints {
       "constraint_name",
     ]
   ) { input in
-    input.visibleConstraints.filter { $0.kind != .exclusion }.flatMap { listed in
+    let all = input.visibleTables.flatMap { input.catalog.listedConstraints(of: $0, in: input.facts.dialect) }
+    return all.filter { $0.kind != .exclusion }.flatMap { listed -> [Row] in
       let target = target(listed, in: input.catalog)
       return target.columns.map { column -> Row in
         [

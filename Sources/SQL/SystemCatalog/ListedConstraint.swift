@@ -5,7 +5,9 @@ import Values
 
 /// A row of `pg_constraint`.
 package struct ListedConstraint {
-  package enum Kind: String { case check = "c", primaryKey = "p", unique = "u", foreignKey = "f", exclusion = "x" }
+  package enum Kind: String {
+    case check = "c", primaryKey = "p", unique = "u", foreignKey = "f", exclusion = "x", notNull = "n"
+  }
 
   package var table: TableDescriptor
   package var name: String
@@ -20,7 +22,9 @@ package struct ListedConstraint {
   /// The constraint of the table or partition above that it comes from.
   package var parent: UInt32?
 
-  package var oid: UInt32 { table.partIDs[.constraint(name)] ?? 0 }
+  package var oid: UInt32 {
+    kind == .notNull ? NotNullConstraint.oid(at: columns[0], of: table.id) : table.partIDs[.constraint(name)] ?? 0
+  }
 
   private var parameters: String {
     table.index(named: name)?.isGlobal == true ? " WITH (\(GlobalKey.parameter)='true')" : ""
@@ -39,6 +43,7 @@ package struct ListedConstraint {
     case .check:
       let condition = condition ?? ""
       return "CHECK (\(isPretty ? condition.pretty : condition))" + (isValidated ? "" : " NOT VALID")
+    case .notNull: return "NOT NULL \(names(columns, of: table))"
     case .primaryKey:
       let includes = table.index(named: name)?.includes ?? table.primaryKey.includes
       return "PRIMARY KEY (\(names(columns, of: table)))"
@@ -75,6 +80,26 @@ extension CatalogSnapshot {
     let object = tables[object.id] ?? object
     let listed = constraints(of: presented(object))
     return object.partition == nil ? listed : listed.map { placed($0, of: object) }
+  }
+
+  /// The `NOT NULL` constraints of a table or a partition; dialect 15 has none. A partition has the names of those above it.
+  package func listedNotNulls(of given: TableDescriptor, in dialect: Dialect) -> [ListedConstraint] {
+    guard dialect >= .postgres18, let object = tables[given.id], object.isTable || object.partition != nil else {
+      return []
+    }
+    let table = presented(object)
+    let above = object.partition == nil ? [] : parent(of: object).map { listedNotNulls(of: $0, in: dialect) } ?? []
+    return table.notNullConstraints.map { own in
+      let inherited = above.first { $0.table.columns[$0.columns[0]].id == table.columns[own.position].id }
+      return ListedConstraint(
+        table: table, name: inherited?.name ?? own.name, kind: .notNull, columns: [own.position], parent: inherited?.oid
+      )
+    }
+  }
+
+  /// All rows that `pg_constraint` has for a table or a partition.
+  func listedConstraints(of object: TableDescriptor, in dialect: Dialect) -> [ListedConstraint] {
+    listedConstraints(of: object) + listedNotNulls(of: object, in: dialect)
   }
 
   private func constraints(of table: TableDescriptor) -> [ListedConstraint] {

@@ -38,17 +38,25 @@ enum OwnCatalog {
   }
 
   /// The rows of `pg_constraint` about domains, in the order of `ConstraintCatalog.constraint`.
-  static func constraints(of objects: [TableDescriptor], in catalog: CatalogSnapshot) -> [Row] {
-    objects.flatMap { object in
-      (object.domain?.checks ?? []).map { check -> Row in
+  static func constraints(of objects: [TableDescriptor], in catalog: CatalogSnapshot, _ dialect: Dialect) -> [Row] {
+    objects.flatMap { object -> [Row] in
+      func row(_ oid: UInt32, _ name: String, _ kind: String, isValidated: Bool, condition: Datum) -> Row {
         let front: Row = [
-          .oid(object.partIDs[.constraint(check.name)] ?? 0), .text(check.name),
-          .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .text("c"), .bool(false), .bool(false),
-          .bool(check.isValidated),
+          .oid(oid), .text(name), .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .text(kind),
+          .bool(false),
+          .bool(false), .bool(isValidated),
         ]
         let middle: Row = [.oid(0), .oid(0), .oid(0), .text(" "), .text(" "), .text(" "), .bool(true), .null, .null]
-        return front + middle + [.text(check.condition), .oid(object.id.rawValue)]
+        return front + middle + [condition, .oid(object.id.rawValue)]
       }
+      let checks = (object.domain?.checks ?? []).map { check in
+        row(
+          object.partIDs[.constraint(check.name)] ?? 0, check.name, "c", isValidated: check.isValidated,
+          condition: .text(check.condition))
+      }
+      guard dialect >= .postgres18, object.domain?.isNotNull == true else { return checks }
+      let name = DerivedName.of(object.name, [], "not_null")
+      return checks + [row(NotNullConstraint.oid(at: 0, of: object.id), name, "n", isValidated: true, condition: .null)]
     }
   }
 

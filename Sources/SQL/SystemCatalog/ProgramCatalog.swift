@@ -137,7 +137,8 @@ enum ProgramCatalog {
   ) { input in
     // These rows serve every search path.
     let names = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts)
-    return builtIn + TypeObjectCatalog.functionRows(in: input.catalog)
+    return (input.facts.dialect >= .postgres18 ? builtInOf18 : builtIn)
+      + TypeObjectCatalog.functionRows(in: input.catalog)
       + input.objects(.routine).compactMap { object in
         object.function.map { function -> Row in
           let defaults: [String] = function.parameters.compactMap(\.defaultValue)
@@ -165,8 +166,15 @@ enum ProgramCatalog {
       (row.number(), [.oid(row.number()), .oid(row.number())])
     })
 
-  private static let builtIn: [Row] =
-    CatalogTable.functions.rows { row -> Row in
+  private static let builtIn = functionRows(of: .functions)
+  private static let builtInOf18: [Row] = {
+    let replaced = Set(CatalogTable.functions18.rows { $0.number() })
+    let kept = builtIn.filter { if case .oid(let oid) = $0[0] { !replaced.contains(oid) } else { true } }
+    return kept + functionRows(of: .functions18)
+  }()
+
+  private static func functionRows(of table: CatalogTable) -> [Row] {
+    table.rows { row -> Row in
       let (oid, name, language) = (row.number(), row.text(), row.text())
       let (kind, returnsSet, isStrict) = (row.character(), row.flag(), row.flag())
       let (volatility, parallel) = (row.character(), row.character())
@@ -198,6 +206,7 @@ enum ProgramCatalog {
       ]
       return front + types + rest
     }.filter { !$0[0].isOfExtension }
+  }
 
   static let operators = VirtualTable(
     "pg_operator",
@@ -243,13 +252,16 @@ enum ProgramCatalog {
       let rest: Row = [InformationSchema.text(aggregate.initial), .text("r"), .text("r")]
       return [.oid(object.id.rawValue), .text("n"), .int2(0)] + functions + rest
     }
+    let tables: [CatalogTable] = input.facts.dialect >= .postgres18 ? [.aggregates, .aggregates18] : [.aggregates]
     return own
-      + CatalogTable.aggregates.rows { row -> Row in
-        let (oid, kind, count) = (row.number(), row.character(), row.number())
-        var values: Row = [.oid(oid), .text(String(kind)), .int2(Int16(truncatingIfNeeded: count))]
-        for _ in 0..<4 { values.append(.oid(row.number())) }
-        let (initial, change) = (row.text(), Datum.text(kind == "n" ? "r" : kind == "o" ? "s" : "w"))
-        return values + [initial.isEmpty ? .null : .text(initial), change, change]
+      + tables.flatMap { table in
+        table.rows { row -> Row in
+          let (oid, kind, count) = (row.number(), row.character(), row.number())
+          var values: Row = [.oid(oid), .text(String(kind)), .int2(Int16(truncatingIfNeeded: count))]
+          for _ in 0..<4 { values.append(.oid(row.number())) }
+          let (initial, change) = (row.text(), Datum.text(kind == "n" ? "r" : kind == "o" ? "s" : "w"))
+          return values + [initial.isEmpty ? .null : .text(initial), change, change]
+        }
       }
   }
 

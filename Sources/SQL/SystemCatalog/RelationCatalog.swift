@@ -179,7 +179,7 @@ enum RelationCatalog {
       }
     }
     for view in input.systemRelations {
-      let required = view.requiredColumns
+      let required = view.requiredColumns(in: input.facts.dialect)
       for (place, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
         rows.append(row(view.oid, column.name, column.type, place + 1, isNotNull: required.contains(column.name)))
       }
@@ -405,7 +405,8 @@ extension TableDescriptor {
       case .policy: listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: PolicyCatalog.oid, text: text))
       case .trigger: listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: TriggerCatalog.classID, text: text))
       case .constraint(let name) where !isTable || constraintNames.contains(name):
-        listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: constraints, text: text))
+        let notNull = columns.firstIndex { $0.notNullName == name }.map { NotNullConstraint.oid(at: $0, of: id) }
+        listed.append(ListedComment(oid: notNull ?? partIDs[part] ?? 0, relation: constraints, text: text))
       default: break
       }
     }

@@ -133,7 +133,10 @@ extension SessionFacts {
     }
     guard let grants else { return .null }
     let items = grants.map { grant -> Datum in
-      let letters = Privileges.listed.filter { grant.privileges.contains($0.privilege) }
+      // An owner may maintain its table. The stored grants say so only where a statement has named that.
+      let isOwners = grant.grantee == grant.grantor && grant.privileges == AccessClass.table.privileges
+      let held = isOwners && dialect >= .postgres18 ? AccessClass.table.nameable : grant.privileges
+      let letters = Privileges.listed.filter { held.contains($0.privilege) }
         .map { "\($0.letter)\(grant.options.contains($0.privilege) ? "*" : "")" }
       return .text("\(shown(grant.grantee))=\(letters.joined())/\(shown(grant.grantor))")
     }

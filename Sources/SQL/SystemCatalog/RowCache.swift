@@ -29,13 +29,14 @@ final class RowCache: Sendable {
     var user: String
     var role: RoleID
     var database: String
+    var dialect: Dialect
     var rows: [Row]
     /// By column: where the rows are that have a value there.
     var places: [Int: [Key: [Int]]] = [:]
 
     func isOf(_ input: VirtualTables.Input, _ source: VirtualTable.Source) -> Bool {
       (source == .program || catalog === input.catalog) && user == input.facts.user && role == input.settings.role
-        && database == input.facts.database
+        && database == input.facts.database && dialect == input.facts.dialect
     }
 
     /// The rows with one of these values; nil where they are not found by such.
@@ -95,7 +96,7 @@ final class RowCache: Sendable {
     let kept = Kept(
       Entry(
         catalog: input.catalog, user: input.facts.user, role: input.settings.role, database: input.facts.database,
-        rows: rows))
+        dialect: input.facts.dialect, rows: rows))
     let isLarge = rows.count * (rows.first?.count ?? 0) > Self.lastingValuesMax
     latest.withLock { $0 = Latest(kept: kept, lasting: isLarge ? nil : kept) }
     return kept

@@ -27,7 +27,7 @@ enum RowKey {
 
   /// The keys of most views of `information_schema`.
   static let ofTable: [String: RowKey] = ["table_schema": .member, "table_name": .name]
-  static let ofConstraint: [String: RowKey] = ["constraint_schema": .member, "constraint_name": .name]
+  static let ofConstraint: [String: RowKey] = ["constraint_schema": .member, "constraint_name": .constraintName]
   static let ofTableConstraint = ofTable.merging(ofConstraint) { first, _ in first }
   /// The same for views such as `pg_tables`.
   static func named(_ column: String) -> [String: RowKey] { ["schemaname": .member, column: .name] }
@@ -50,6 +50,10 @@ enum RowKey {
     case (.name, .text(let name)): catalog.namesakes(name)
     case (.constraintName, .text(let name)):
       catalog.namesakes(name)
+        // Partitions have the `NOT NULL` constraints of their table.
+        + catalog.tables.objects(.named(name)).filter { $0.columns.contains { $0.notNullName == name } }.map {
+          catalog.tables.ids(.partition(of: $0.id))
+        }
         + catalog.tables.objects(.hasTriggers).filter { $0.trigger(named: name)?.deferral != nil }.flatMap {
           [[$0.id], catalog.tables.ids(.partition(of: $0.id))]
         }
@@ -73,6 +77,9 @@ extension VirtualTables.Choice {
     self.init()
     for (column, values) in input.filter?.conjuncts.compactMap(\.listedValues) ?? [] {
       guard let key = keys[column] else { continue }
+      if key == .constraintName, input.facts.dialect >= .postgres18, values.contains(where: \.mayNameNotNull) {
+        continue
+      }
       let lists = values.compactMap { key.objects(with: $0, in: catalog) }
       guard lists.count == values.count else { continue }
       conditions.append(lists.flatMap { $0 }.filter { !$0.isEmpty })
@@ -134,7 +141,7 @@ extension CatalogSnapshot {
     let object = tables[TableID(oid)]
     let type = SQLType(oid: oid)?.ownObject.flatMap { tables[TableID($0)] }
     let found = [object?.indexedTable ?? object?.id, type?.id, partitionPartIndex.owners[oid]].compactMap { $0 }
-    let all = Set(found + tables.ids(.part(oid))).sorted()
+    let all = Set(found + tables.ids(.part(oid)) + NotNullConstraint.owners(of: oid, in: self).map(\.id)).sorted()
     return all.isEmpty && oid >> 31 == 1 ? nil : all
   }
 
@@ -156,6 +163,11 @@ extension CatalogSnapshot {
     }
     return lists
   }
+}
+
+extension Datum {
+  /// Whether it may be the derived name of a `NOT NULL` constraint. The catalog has no index of these.
+  fileprivate var mayNameNotNull: Bool { if case .text(let name) = self { name.contains("_not_null") } else { false } }
 }
 
 extension [TableID] {

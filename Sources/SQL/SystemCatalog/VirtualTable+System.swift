@@ -27,8 +27,8 @@ extension VirtualTable {
   }
 
   /// Those that are NOT NULL in PostgreSQL.
-  var requiredColumns: Set<String> {
-    Set((SystemRelation.named(name, in: schema)?.columns ?? []).filter { !$0.standard.isNull }.map(\.name))
+  func requiredColumns(in dialect: Dialect) -> Set<String> {
+    Set((SystemRelation.named(name, in: schema, of: dialect)?.columns ?? []).filter { !$0.standard.isNull }.map(\.name))
   }
 
   /// A relation of PostgreSQL's, with all columns that it has there.

@@ -49,7 +49,7 @@ final class DefinitionReplay {
   private func beginTrial() throws(PostgresError) -> PostgresConnection {
     let wanted = try ImportLocale(of: source.server)
     let trial = try database.beginTrial(
-      options: (database.exists ? try ImportLocale(of: database.server) : wanted).options)
+      options: (database.exists ? try ImportLocale(of: database.server) : wanted).options, release: source.release)
     let own = try ImportLocale(of: trial)
     if own.behavior == wanted.behavior { return trial }
     let difference = "The source \(wanted.behavior). This database \(own.behavior)."

@@ -50,12 +50,20 @@ struct ImportDatabase {
 
   /// Takes the place of one that an interrupted run has left.
   /// - Parameter options: it gets the first ones that Apus takes, or none.
-  func beginTrial(options: [String]) throws(PostgresError) -> PostgresConnection {
+  /// - Parameter release: of the source. A new database gets the dialect that has all of it, if the cluster's version allows that.
+  func beginTrial(options: [String], release: Int) throws(PostgresError) -> PostgresConnection {
     try dropTrial()
-    let statement = "CREATE DATABASE \(trialName) TEMPLATE template0"
-    for option in options where try server.refusal(of: "\(statement) \(option)") == nil { return try .forImport(trial) }
-    try server.execute(statement)
+    try createTrial(options: options)
+    let dialect: Dialect = (exists ? server.release : release) > 15 ? .postgres18 : .postgres15
+    let choice = dialect == .postgres15 ? "RESET \(Dialect.setting)" : "SET \(Dialect.setting) = \(dialect.name)"
+    _ = try server.refusal(of: "ALTER DATABASE \(trialName) \(choice)")
     return try .forImport(trial)
+  }
+
+  private func createTrial(options: [String]) throws(PostgresError) {
+    let statement = "CREATE DATABASE \(trialName) TEMPLATE template0"
+    for option in options where try server.refusal(of: "\(statement) \(option)") == nil { return }
+    try server.execute(statement)
   }
 
   func dropTrial() throws(PostgresError) {

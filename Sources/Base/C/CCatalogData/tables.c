@@ -93,3 +93,18 @@ static const unsigned char type_modifiers[] = {
 struct catalog_table catalog_type_modifiers(void) {
   return (struct catalog_table){type_modifiers, sizeof type_modifiers};
 }
+
+static const unsigned char functions_18[] = {
+#embed "tables/functions_18.tsv"
+};
+struct catalog_table catalog_functions_18(void) { return (struct catalog_table){functions_18, sizeof functions_18}; }
+
+static const unsigned char aggregates_18[] = {
+#embed "tables/aggregates_18.tsv"
+};
+struct catalog_table catalog_aggregates_18(void) { return (struct catalog_table){aggregates_18, sizeof aggregates_18}; }
+
+static const unsigned char relations_18[] = {
+#embed "tables/relations_18.tsv"
+};
+struct catalog_table catalog_relations_18(void) { return (struct catalog_table){relations_18, sizeof relations_18}; }

@@ -78,7 +78,7 @@ struct JSONParser {
   }
 
   /// Writes the next value without blanks, and without the members that are null.
-  mutating func writeWithoutNulls(depth: Int, into out: inout [UInt8]) throws(SQLError) {
+  mutating func writeWithoutNulls(depth: Int, inArrays: Bool, into out: inout [UInt8]) throws(SQLError) {
     let isObject = try begins(with: UInt8(ascii: "{"))
     let isContainer = isObject || bytes[position] == UInt8(ascii: "[")
     guard isContainer else { return try parseValue(depth: depth).write(into: &out) }
@@ -94,7 +94,7 @@ struct JSONParser {
         name = try parseString()
         try expectColon()
       }
-      if isObject, try begins(with: UInt8(ascii: "n")) {
+      if isObject || inArrays, try begins(with: UInt8(ascii: "n")) {
         _ = try skipValue()
       } else {
         if out.count > start { out.append(UInt8(ascii: ",")) }
@@ -102,7 +102,7 @@ struct JSONParser {
           JSONText.writeQuoted(name, into: &out)
           out.append(UInt8(ascii: ":"))
         }
-        try writeWithoutNulls(depth: depth + 1, into: &out)
+        try writeWithoutNulls(depth: depth + 1, inArrays: inArrays, into: &out)
       }
       hasMore = try continues(until: closing, named: isObject ? "}" : "]")
     }

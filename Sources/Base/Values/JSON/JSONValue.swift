@@ -177,11 +177,11 @@ package enum JSONText {
   }
 
   /// `json_strip_nulls` of a valid text.
-  package static func withoutNullMembers(_ text: String) throws(SQLError) -> String {
+  package static func withoutNullMembers(_ text: String, inArrays: Bool = false) throws(SQLError) -> String {
     var parser = JSONParser(Array(text.utf8), depthMax: JSONValue.depthMax, typeName: "json")
     var bytes: [UInt8] = []
     bytes.reserveCapacity(text.utf8.count)
-    try parser.writeWithoutNulls(depth: 0, into: &bytes)
+    try parser.writeWithoutNulls(depth: 0, inArrays: inArrays, into: &bytes)
     return String(decoding: bytes, as: UTF8.self)
   }
 

@@ -34,6 +34,22 @@ package struct JSONPath: Sendable {
     case filter(Node)
     case method(Method)
     case datetime(template: String?)
+    /// With the precision, and the scale of a decimal.
+    case conversion(Conversion, [Numeric])
+  }
+
+  /// The methods that PostgreSQL 17 adds.
+  package enum Conversion: String, Sendable {
+    case bigint, boolean, date, decimal, integer, number, string, time, timestamp
+    case timeTZ = "time_tz", timestampTZ = "timestamp_tz"
+
+    var argumentCountMax: Int {
+      switch self {
+      case .decimal: 2
+      case .time, .timeTZ, .timestamp, .timestampTZ: 1
+      case .bigint, .boolean, .date, .integer, .number, .string: 0
+      }
+    }
   }
 
   package enum Method: String, Sendable { case type, size, abs, floor, ceiling, double, keyvalue }
@@ -60,20 +76,20 @@ package struct JSONPath: Sendable {
   package var node: Node
 
   /// - Throws: 42601 for bad syntax, 54001 where it nests too deep.
-  init(parsing bytes: ArraySlice<UInt8>) throws(SQLError) {
-    var parser = JSONPathParser(bytes)
+  init(parsing bytes: ArraySlice<UInt8>, in dialect: Dialect) throws(SQLError) {
+    var parser = JSONPathParser(bytes, in: dialect)
     (isStrict, node) = try parser.parse()
   }
 
-  package init(held bytes: [UInt8]) throws(SQLError) {
+  package init(held bytes: [UInt8], in dialect: Dialect = .postgres18) throws(SQLError) {
     guard bytes.first == 1 else { throw .badBinarySearchValue }
-    try self.init(parsing: bytes.dropFirst())
+    try self.init(parsing: bytes.dropFirst(), in: dialect)
   }
 
   /// Reads what a client has sent.
-  init(binary bytes: [UInt8]) throws(SQLError) {
+  init(binary bytes: [UInt8], in dialect: Dialect) throws(SQLError) {
     _ = try TextFormat.utf8Text(bytes[...])
-    try self.init(held: bytes)
+    try self.init(held: bytes, in: dialect)
   }
 
   var held: [UInt8] { [1] + Array(((isStrict ? "strict " : "") + node.text(within: .max)).utf8) }
@@ -127,6 +143,8 @@ extension JSONPath.Step {
       let levels: [String] = (from == to ? [from] : [from, to]).map { $0 == .max ? "last" : String($0) }
       return ".**{\(levels.joined(separator: " to "))}"
     case .filter(let condition): return "?(\(condition.text()))"
+    case .conversion(let method, let arguments):
+      return ".\(method.rawValue)(\(arguments.map(\.description).joined(separator: ",")))"
     case .method(let method): return ".\(method.rawValue)()"
     case .datetime(let template): return ".datetime(\(template.map { JSONValue.string($0).description } ?? ""))"
     }

@@ -12,7 +12,12 @@ struct JSONPathParser {
   private var height = 0
   private var (isInFilter, isInSubscript) = (false, false)
 
-  init(_ bytes: ArraySlice<UInt8>) { tokens = JSONPathScanner(bytes) }
+  private let dialect: Dialect
+
+  init(_ bytes: ArraySlice<UInt8>, in dialect: Dialect) {
+    tokens = JSONPathScanner(bytes)
+    self.dialect = dialect
+  }
 
   mutating func parse() throws(SQLError) -> (isStrict: Bool, Node) {
     if tokens.isAtEnd { throw .invalidSyntax("jsonpath", "") }
@@ -168,11 +173,28 @@ struct JSONPathParser {
     if let name = try tokens.takeString() { return .member(name) }
     guard let name = try tokens.takeName() else { throw tokens.unexpected }
     guard tokens.take("(") else { return .member(name) }
+    if dialect >= .postgres18, let conversion = JSONPath.Conversion(rawValue: name.asciiLowercased) {
+      return .conversion(conversion, try arguments(of: conversion))
+    }
     let method = JSONPath.Method(rawValue: name.asciiLowercased)
     guard method != nil || name.asciiLowercased == "datetime" else { throw tokens.unexpected }
     let step: JSONPath.Step = if let method { .method(method) } else { .datetime(template: try tokens.takeString()) }
     try tokens.expect(")")
     return step
+  }
+
+  /// Integers, up to the closing bracket. Only those of `decimal` may have signs.
+  private mutating func arguments(of conversion: JSONPath.Conversion) throws(SQLError) -> [Numeric] {
+    if tokens.take(")") { return [] }
+    var all: [Numeric] = []
+    repeat {
+      let isNegative = conversion == .decimal && !tokens.take("+") && tokens.take("-")
+      guard all.count < conversion.argumentCountMax, let number = try tokens.takeNumber(), number.displayScale == 0
+      else { throw tokens.unexpected }
+      all.append(isNegative ? -number : number)
+    } while tokens.take(",")
+    try tokens.expect(")")
+    return all
   }
 
   private mutating func subscripts() throws(SQLError) -> JSONPath.Step {

@@ -66,9 +66,10 @@ extension Accumulator {
       }
       return .array(ArrayValue(values, of: element))
     }
-    if result.kind == .jsonb { return try document(of: values, isObject: kind == .collectJSON(isObject: true)) }
+    let isObject = kind.makesJSONObject
+    let values = try members(among: values, kind, result)
+    if result.kind == .jsonb { return try document(of: values, isObject: isObject) }
     var buffer = TextBuffer()
-    let isObject = kind == .collectJSON(isObject: true)
     try buffer.append(isObject ? "{ " : "[")
     for (place, value) in values.enumerated() {
       let isName = isObject && place.isMultiple(of: 2)
@@ -83,6 +84,30 @@ extension Accumulator {
     }
     try buffer.append(isObject ? " }" : "]")
     return .json(buffer.text)
+  }
+
+  /// The values that a JSON aggregate keeps.
+  /// - Throws: 22030 for a key that comes twice, where keys have to be unique. A key counts also if its value is left out.
+  private static func members(among values: [Datum], _ kind: AggregateKind, _ result: SQLType) throws(SQLError)
+    -> [Datum]
+  {
+    guard case .collectJSON(let isObject, let skipsNulls, let hasUniqueKeys) = kind else { return values }
+    let keyPlaces = stride(from: 0, to: values.count - 1, by: 2)
+    var seen: Set<[UInt8]> = []
+    for place in keyPlaces where hasUniqueKeys {
+      let key = try values[place].jsonMember()
+      if seen.insert(Array(key.utf8)).inserted { continue }
+      var shown = TextBuffer()
+      try shown.append(quoting: key)
+      throw SQLError("22030", "duplicate JSON object key value" + (result.kind == .jsonb ? "" : ": " + shown.text))
+    }
+    guard skipsNulls else { return values }
+    guard isObject else { return values.filter { !$0.isNull } }
+    // An object of `jsonb` also leaves out JSON's null.
+    func isLeftOut(_ value: Datum) -> Bool {
+      value.isNull || result.kind == .jsonb && (try? value.jsonMember()) == "null"
+    }
+    return keyPlaces.filter { !isLeftOut(values[$0 + 1]) }.flatMap { values[$0...$0 + 1] }
   }
 
   private static func document(of values: [Datum], isObject: Bool) throws(SQLError) -> Datum {

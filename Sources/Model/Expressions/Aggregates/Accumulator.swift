@@ -105,7 +105,7 @@ enum Accumulator: Sendable {
       if kind == .collect, type.kind.element != nil { try Accumulator.requireNestable(value) }
       self = .elements([])
       values.append(value)
-      if kind == .collectJSON(isObject: true) {
+      if kind.makesJSONObject {
         if value.isNull { throw SQLError(.invalidParameterValue, "field name must not be null") }
         values.append(second)
       }

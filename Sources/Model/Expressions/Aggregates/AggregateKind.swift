@@ -21,7 +21,7 @@ enum AggregateKind: Hashable, Sendable {
   /// `array_agg`, over values and over arrays.
   case collect
   /// `json_agg` and `json_object_agg`, over values that are JSON already; names are texts.
-  case collectJSON(isObject: Bool)
+  case collectJSON(isObject: Bool, skipsNulls: Bool, hasUniqueKeys: Bool)
   /// `range_agg` and `range_intersect_agg`.
   case ranges(isUnion: Bool)
   /// The variance family: over the population or a sample, and its square root.
@@ -50,8 +50,10 @@ extension AggregateKind {
     case "range_agg": self = .ranges(isUnion: true)
     case "range_intersect_agg": self = .ranges(isUnion: false)
     case "array_agg": self = .collect
-    case "json_agg", "jsonb_agg": self = .collectJSON(isObject: false)
-    case "json_object_agg", "jsonb_object_agg": self = .collectJSON(isObject: true)
+    case let name where name.hasPrefix("json"):
+      self = .collectJSON(
+        isObject: name.contains("_object_"), skipsNulls: name.hasSuffix("_strict"),
+        hasUniqueKeys: name.contains("_unique"))
     case "variance", "var_samp": self = .variance(isSample: true, isRoot: false)
     case "var_pop": self = .variance(isSample: false, isRoot: false)
     case "stddev", "stddev_samp": self = .variance(isSample: true, isRoot: true)
@@ -72,6 +74,8 @@ extension AggregateKind {
     default: false
     }
   }
+
+  var makesJSONObject: Bool { if case .collectJSON(isObject: true, _, _) = self { true } else { false } }
 
   /// Whether a row counts only if neither of its arguments is NULL.
   var isOfPairs: Bool { if case .pairs = self { true } else { false } }

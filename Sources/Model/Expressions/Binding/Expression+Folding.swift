@@ -39,7 +39,10 @@ extension Expression {
     default: break
     }
     guard folded.ownVolatility <= limit, folded.isCall || folded.hasOperand(where: { _ in true }) else { return folded }
-    var unfolded: Expression { folded.ownVolatility == .stable ? .inSession(context.session, folded) : folded }
+    var unfolded: Expression {
+      folded.ownVolatility == .stable || folded.isCast(thatNeeds: context, upTo: limit)
+        ? .inSession(context.session, folded) : folded
+    }
     let hasFailure = folded.hasOperand { $0.isFailure }
     guard
       !folded.hasOperand(where: { !$0.isConstant && !$0.isFailure })
@@ -54,6 +57,16 @@ extension Expression {
       return error.state != .queryCanceled && (hasFailure || unfolded.needsCatalog)
         ? .raising(error, as: folded.type) : unfolded
     }
+  }
+
+  /// Whether it is a cast that takes more values in the session's dialect than in that of a tablet.
+  private func isCast(thatNeeds context: EvaluationContext, upTo limit: Volatility) -> Bool {
+    guard case .cast(let operand, let type, _) = self, limit == .stable, context.settings.dialect >= .postgres18
+    else { return false }
+    let from = operand.type.kind.element ?? operand.type.kind
+    let to = type.kind.element ?? type.kind
+    let isExact = [.int2, .int4, .int8, .numeric].contains(to)
+    return from == .jsonb ? isExact || [.float4, .float8, .boolean].contains(to) : isExact && from.isText
   }
 
   /// Whether a plan would be far larger with the value: `repeat('x', 60000000)` is computed where it is needed.

@@ -89,9 +89,10 @@ extension FunctionCatalog {
   /// - Parameter hasArrayOfRest: `VARIADIC` stands before the last argument.
   /// - Throws: 42883 where none fits, 42725 where several fit equally, 0A000 for one that PostgreSQL has alone.
   package static func resolveFunction(
-    _ name: String, _ arguments: [SQLType], hasArrayOfRest: Bool = false, casts: ImplicitCasts = []
+    _ name: String, _ arguments: [SQLType], hasArrayOfRest: Bool = false, casts: ImplicitCasts = [],
+    in dialect: Dialect = .postgres15
   ) throws(SQLError) -> ResolvedCall {
-    let all = overloads(name, for: arguments).filter { $0.kind != .aggregate }.compactMap {
+    let all = overloads(name, for: arguments, in: dialect).filter { $0.kind != .aggregate }.compactMap {
       Candidate($0, argumentCount: arguments.count, hasArrayOfRest: hasArrayOfRest)
     }
     // A variadic function gives way to one that has the same parameters by itself.
@@ -127,10 +128,10 @@ extension FunctionCatalog {
 
   /// Finds the aggregate for arguments of these types; `count(*)` has none.
   /// - Throws: as `resolveFunction`.
-  package static func resolveAggregate(_ name: String, _ arguments: [SQLType], casts: ImplicitCasts = [])
-    throws(SQLError) -> ResolvedAggregate
-  {
-    let candidates = overloads(name, for: arguments).filter { $0.kind == .aggregate }.compactMap {
+  package static func resolveAggregate(
+    _ name: String, _ arguments: [SQLType], casts: ImplicitCasts = [], in dialect: Dialect = .postgres15
+  ) throws(SQLError) -> ResolvedAggregate {
+    let candidates = overloads(name, for: arguments, in: dialect).filter { $0.kind == .aggregate }.compactMap {
       Candidate($0, argumentCount: arguments.count, hasArrayOfRest: false)
     }
     let winner = try resolve(name, arguments, candidates, casts)
@@ -138,15 +139,15 @@ extension FunctionCatalog {
     guard tables.aggregates[id] != nil else {
       throw .notImplemented("the aggregate \(described(name, arguments))")
     }
-    if tables.aggregates[id]?.kind == .collectJSON(isObject: true) { try requireJSONKey(arguments[0]) }
+    if tables.aggregates[id]?.kind.makesJSONObject == true { try requireJSONKey(arguments[0]) }
     let (types, result) = try winner.settled(arguments)
     let collation = try collation(among: arguments)
     if let collation, name == "min" || name == "max" { try requireCollation(of: collation) }
     return ResolvedAggregate(aggregate: id, argumentTypes: types, resultType: result.collated(like: collation))
   }
 
-  private static func overloads(_ name: String, for arguments: [SQLType]) -> [BuiltinFunction] {
-    let named = functions(named: name) + laterFunctions(named: name)
+  private static func overloads(_ name: String, for arguments: [SQLType], in dialect: Dialect) -> [BuiltinFunction] {
+    let named = functions(named: name, in: dialect) + laterFunctions(named: name, in: dialect)
     if named.isEmpty { return extensionFunctions(named: name) }
     return arguments.map(\.kind).includeExtension ? named : named.filter { !$0.argumentTypes.includeExtension }
   }

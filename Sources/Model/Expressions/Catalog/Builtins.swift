@@ -195,7 +195,7 @@ package struct ResolvedAggregate: Sendable {
   /// What the aggregate gets of arguments that have their types: JSON is made of each value where the row is, as text if it is
   /// of an array or a row, which stand on lines of their own.
   package func operands(_ arguments: [Expression]) -> [Expression] {
-    guard case .collectJSON(let isObject)? = FunctionCatalog.aggregate(aggregate)?.kind else { return arguments }
+    guard case .collectJSON(let isObject, _, _)? = FunctionCatalog.aggregate(aggregate)?.kind else { return arguments }
     var operands = arguments
     let last = operands.removeLast()
     let json = Expression.call(FunctionID(3176), [last], .json)

@@ -27,6 +27,7 @@ extension BuiltinFunction {
     "pg_tablespace_location", "pg_tablespace_size", "pg_total_relation_size",
     "pg_ts_config_is_visible", "pg_ts_dict_is_visible", "pg_ts_parser_is_visible", "pg_ts_template_is_visible",
     "pg_type_is_visible", "shobj_description", "to_regclass", "to_regnamespace", "to_regproc", "to_regtype",
+    "pg_basetype", "pg_input_error_info", "to_regtypemod",
   ])
 
   /// What asks the catalog for the value of a function.

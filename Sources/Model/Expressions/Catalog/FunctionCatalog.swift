@@ -7,15 +7,24 @@ package enum FunctionCatalog {
   package static var operators: [BuiltinOperator] { tables.operators }
 
   package static func function(_ id: FunctionID) -> BuiltinFunction? { tables.functionsByID[id] }
-  package static func functions(named name: String) -> [BuiltinFunction] { tables.functionsByName[name] ?? [] }
+  package static func functions(named name: String, in dialect: Dialect = .postgres15) -> [BuiltinFunction] {
+    (dialect >= .postgres18 ? tables.functionsOf18[name] : nil) ?? tables.functionsByName[name] ?? []
+  }
+
+  /// Whether a function or an aggregate exists only in dialect 18.
+  package static func needsDialect18(_ id: FunctionID) -> Bool { tables.onlyOf18.contains(id.withoutLetters) }
+
   /// Those of an extension whose name no function of `pg_catalog` has. `functions(named:)` leaves them out, since users' functions
   /// may have these names.
   package static func extensionFunctions(named name: String) -> [BuiltinFunction] {
     tables.extensionFunctions[name] ?? []
   }
 
-  /// Those of later releases than PostgreSQL 15, which `functions(named:)` leaves out for the same reason.
-  package static func laterFunctions(named name: String) -> [BuiltinFunction] { tables.laterFunctions[name] ?? [] }
+  /// Those of later releases than PostgreSQL 15, which `functions(named:)` leaves out for the same reason. In dialect 18 they are
+  /// ordinary functions.
+  package static func laterFunctions(named name: String, in dialect: Dialect) -> [BuiltinFunction] {
+    dialect >= .postgres18 ? [] : tables.laterFunctions[name] ?? []
+  }
 
   /// Of all functions with one of some names, also those that no statement can name.
   package static func ids(named names: Set<String>) -> Set<FunctionID> {
@@ -25,15 +34,15 @@ package enum FunctionCatalog {
   package static func aggregate(_ id: AggregateID) -> BuiltinAggregate? { tables.aggregates[id] }
 
   /// Whether there is a function, or an aggregate, of this name with any arguments.
-  package static func hasFunction(named name: String) -> Bool {
-    functions(named: name).contains { $0.kind != .aggregate }
+  package static func hasFunction(named name: String, in dialect: Dialect) -> Bool {
+    functions(named: name, in: dialect).contains { $0.kind != .aggregate }
   }
-  package static func hasAggregate(named name: String) -> Bool {
-    functions(named: name).contains { $0.kind == .aggregate }
+  package static func hasAggregate(named name: String, in dialect: Dialect) -> Bool {
+    functions(named: name, in: dialect).contains { $0.kind == .aggregate }
   }
   /// Whether a function of this name yields rows instead of one value.
-  package static func hasSetFunction(named name: String) -> Bool {
-    functions(named: name).contains(where: \.returnsSet)
+  package static func hasSetFunction(named name: String, in dialect: Dialect) -> Bool {
+    functions(named: name, in: dialect).contains(where: \.returnsSet)
   }
 
   /// Routines that were defined and belong to no function of the catalog: a mistake in their names.
@@ -73,6 +82,9 @@ package enum FunctionCatalog {
     private(set) var functionsByName: [String: [BuiltinFunction]] = [:]
     private(set) var extensionFunctions: [String: [BuiltinFunction]] = [:]
     private(set) var laterFunctions: [String: [BuiltinFunction]] = [:]
+    /// All functions of each name that dialect 18 adds or changes a function of.
+    private(set) var functionsOf18: [String: [BuiltinFunction]] = [:]
+    private(set) var onlyOf18: Set<FunctionID> = []
     private(set) var aggregates: [AggregateID: BuiltinAggregate] = [:]
     private(set) var strayRoutines: [String] = []
 
@@ -141,7 +153,39 @@ package enum FunctionCatalog {
       }
       extensionFunctions = functionsByName.filter { $0.value.allSatisfy { Extension.owning($0.id.rawValue) != nil } }
       for name in extensionFunctions.keys { functionsByName[name] = nil }
+      used.formUnion(readFunctionsOf18(routines))
       strayRoutines = routines.keys.filter { !used.contains($0) }.map { "\($0)" }.sorted()
+    }
+
+    /// - Returns: the routines that they use.
+    private mutating func readFunctionsOf18(_ routines: [Routine: BuiltinFunction.Implementation]) -> [Routine] {
+      for (name, later) in laterFunctions { functionsOf18[name] = (functionsByName[name] ?? []) + later }
+      let later = Set(BuiltinFunction.later.map(\.id))
+      return BuiltinFunction.readAll(.functions18).filter { !later.contains($0.0.id) }.map { listed, source in
+        let earlier = functionsByID[listed.id]
+        let own = Routine.id(listed.id.changedIn18.rawValue)
+        var signature = listed
+        if let earlier, routines[own] != nil || earlier.volatility != listed.volatility {
+          signature.id = listed.id.changedIn18
+        }
+        let routine = [own, .id(listed.id.rawValue)].first { routines[$0] != nil } ?? source
+        let ofCatalog =
+          BuiltinFunction.namesOfCatalog.contains(listed.name) ? BuiltinFunction.ofCatalog(listed.name) : nil
+        let function = BuiltinFunction(signature, routines[routine] ?? ofCatalog)
+        let others = (functionsOf18[listed.name] ?? functionsByName[listed.name] ?? []).filter { $0.id != listed.id }
+        functionsOf18[listed.name] = others + [function]
+        if functionsByID[function.id] == nil { add(of18: function, inPlaceOf: listed.id) }
+        return routine
+      }
+    }
+
+    private mutating func add(of18 function: BuiltinFunction, inPlaceOf earlier: FunctionID) {
+      functionsByID[function.id] = function
+      operatorsByFunction[function.id] = operatorsByFunction[earlier]
+      if function.id == earlier { onlyOf18.insert(function.id) }
+      if function.kind == .aggregate, let aggregate = BuiltinAggregate(function) {
+        aggregates[aggregate.id] = aggregate
+      }
     }
   }
 }

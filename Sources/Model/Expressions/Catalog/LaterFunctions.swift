@@ -2,7 +2,7 @@ import Values
 
 extension BuiltinFunction {
   /// Functions of PostgreSQL 16 to 18, under the ids that they have there. Many schemas define functions of these names, so
-  /// `FunctionCatalog.functions(named:)` and `pg_proc` leave them out.
+  /// `FunctionCatalog.functions(named:)` and `pg_proc` leave them out in dialect 15.
   static let later: [FunctionSignature] = {
     func make(
       _ id: UInt32, _ name: String, _ arguments: [TypeKind], _ result: TypeKind, _ volatility: Volatility,
@@ -32,4 +32,8 @@ extension BuiltinFunction {
 extension FunctionID {
   /// `random(min, max)` after `setseed`: the bounds, and the session's next random number.
   package static let seededRandom = FunctionID(9310)
+
+  /// The id that the function has in dialect 18, if its result or its volatility is another one there. Indexes and other stored
+  /// expressions name functions by id, so they keep the results of the dialect that they were made in.
+  package var changedIn18: FunctionID { FunctionID(0xe000_0000 | rawValue) }
 }

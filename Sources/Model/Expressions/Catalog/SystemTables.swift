@@ -22,8 +22,8 @@ extension BuiltinOperator {
 
 extension BuiltinFunction {
   /// All functions, each with the name of its routine.
-  static func readAll() -> [(FunctionSignature, Routine)] {
-    CatalogTable.functions.rows { row -> (FunctionSignature, Routine)? in
+  static func readAll(_ table: CatalogTable = .functions) -> [(FunctionSignature, Routine)] {
+    table.rows { row -> (FunctionSignature, Routine)? in
       let id = row.number()
       let name = row.text()
       row.skip()

@@ -15,7 +15,13 @@ package struct Cast: Sendable {
     if datum.isNull { return .null }
     if (from.representation == .text) != (to.representation == .text) { try context.checkCancellation() }
     let isAlike = from.kind == to.kind && (to.composite == nil || to == from)
-    let converted = isAlike ? datum : try convert(datum, context)
+    let converted: Datum
+    do { converted = isAlike ? datum : try convert(datum, context) } catch {
+      // PostgreSQL 18 takes JSON's null for NULL.
+      guard context.settings.dialect >= .postgres18, case .jsonb(let document) = datum, document.root.kind == .null
+      else { throw error }
+      return .null
+    }
     let value =
       to.modifier == .none && to.kind != .name && to.kind != .nameArray
       ? converted : try converted.applyingModifier(of: to, explicitCast: isExplicit)

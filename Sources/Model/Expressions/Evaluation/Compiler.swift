@@ -131,12 +131,14 @@ private func compileCast(_ operand: Expression, to type: SQLType, isExplicit: Bo
     return .integer(body, .integer(to))
   }
   let body = source.value
-  // No setting changes how a number is read.
+  // No setting changes how decimal digits are read. The dialect decides about any other text.
   if operand.type.kind == .text, [.int2, .int4, .int8, .float4, .float8].contains(type.kind) {
     let settings = FormatSettings.standard
     return .value { (row, context) throws(SQLError) -> Datum in
       let value = try body(row, context)
-      return value.isNull ? .null : try TextFormat.parse(try value.string(), as: type, settings: settings, now: 0)
+      do throws(SQLError) {
+        return value.isNull ? .null : try TextFormat.parse(try value.string(), as: type, settings: settings, now: 0)
+      } catch { return try cast.apply(value, context) }
     }
   }
   return .value { (row, context) throws(SQLError) -> Datum in try cast.apply(try body(row, context), context) }

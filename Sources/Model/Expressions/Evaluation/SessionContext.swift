@@ -39,7 +39,7 @@ extension ByteWriter {
     writeSigned(Int64(session.settings.extraFloatDigits))
     let search = session.settings.search
     let flags: UInt8 = (session.settings.byteaOutput == .escape ? 1 : 0) | (search == SearchSettings() ? 0 : 16)
-    write(flags | (session.isFixed ? 32 : 0))
+    write(flags | (session.isFixed ? 32 : 0) | (session.settings.dialect == .postgres18 ? 64 : 0))
     if search != SearchSettings() {
       writeFixed(search.configurationOID)
       for limit in [search.similarity, search.wordSimilarity, search.strictWordSimilarity] {
@@ -80,8 +80,9 @@ extension ByteReader {
     settings.timeZone = zone
     settings.extraFloatDigits = Int(digits)
     let flags = try readByte()
-    guard flags & ~49 == 0 else { throw .malformed(what: "session settings") }
+    guard flags & ~113 == 0 else { throw .malformed(what: "session settings") }
     settings.byteaOutput = flags & 1 != 0 ? .escape : .hex
+    settings.dialect = flags & 64 != 0 ? .postgres18 : .postgres15
     if flags & 16 != 0 {
       settings.search.configurationOID = try readFixed()
       settings.search.similarity = Double(bitPattern: try readFixed())

@@ -86,7 +86,7 @@ enum JSONTerms {
         case .member(let key): place = place.map { path($0, key.utf8) }
         case .allElements, .elements: break
         case .filter(let condition): filters = .and([filters, needed(by: condition, current: place)])
-        case .allMembers, .descendants, .method, .datetime: place = nil
+        case .allMembers, .descendants, .method, .datetime, .conversion: place = nil
         }
       }
       return (place, filters)

@@ -95,7 +95,7 @@ extension TableDescriptor {
     let checks: [String] = (checks + (domain?.checks ?? [])).map(\.name)
     let key: [String] = isTable && hasUserKey ? [primaryKey.constraintName] : []
     let others: [String] = indexes.map(\.name) + foreignKeys.map(\.name)
-    return [name] + key + checks + others
+    return [name] + key + checks + others + columns.compactMap(\.notNullName)
   }
 
   /// At least the objects that `references(of:)` and `Dependents` find in this descriptor.

@@ -57,8 +57,9 @@ extension BindingContext {
     return SQLType(type.kind.collated(by: try defaultCollation(of: .name)), type.modifier)
   }
 
-  /// The function that does the work of another one in the database's locale, and for the collations of its arguments.
+  /// The function that does the work of another one in the database's dialect and locale, and for the collations of its arguments.
   func localized(_ id: FunctionID, over arguments: @autoclosure () -> [SQLType]) -> FunctionID {
+    if dialect >= .postgres18, FunctionCatalog.function(id.changedIn18) != nil { return id.changedIn18 }
     guard catalog.clusterVersion >= ClusterVersion.databaseLocales else { return id }
     let chosen = facts.locale.function(id, over: arguments())
     let isForASCII = chosen == id.asASCIICaseChange && facts.locale == DatabaseLocale()

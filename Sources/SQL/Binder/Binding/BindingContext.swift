@@ -19,6 +19,7 @@ package struct BindingContext: Sendable {
   /// Microseconds since 2000-01-01 UTC, for literals such as 'today'.
   package var now: Int64
   package var facts: SessionFacts
+  package var dialect: Dialect { facts.dialect }
   package var roles = BindingRoles()
   /// The tables of `WITH` that are in reach, by name.
   var commonTables: TextMap<CommonTable> = [:]

@@ -52,6 +52,12 @@ enum ComposedFunction {
     "pg_sequence_parameters": """
     seqstart, seqmin, seqmax, seqincrement, seqcycle, seqcache, seqtypid FROM pg_catalog.pg_sequence WHERE seqrelid = $1
     """,
+    "pg_get_sequence_data": """
+    state[1], state[2] = 1 FROM (
+      SELECT CASE WHEN has_table_privilege($1, 'SELECT') AND $1 IN (SELECT seqrelid FROM pg_catalog.pg_sequence)
+      THEN apus_sequence_state($1) END) own (state)
+    """,
+    "pg_numa_available": "false",
     "pg_listening_channels": "unnest(apus_channels())",
     // Messages wait in no queue, and no node is a standby.
     "pg_notification_queue_usage": "0::float8",

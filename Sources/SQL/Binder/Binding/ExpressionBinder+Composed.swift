@@ -20,9 +20,11 @@ extension ExpressionBinder {
     if let name = call.name.last, context.catalog.isStandby, Self.replayFunctions.contains(name) {
       throw .unsupported("\(name)() on a standby", hint: "apus standby status prints the lag.")
     }
-    guard let name = call.name.last, ComposedFunction.exists(named: name) else { return nil }
+    guard let name = call.name.last, ComposedFunction.exists(named: name),
+      !FunctionCatalog.functions(named: name, in: context.dialect).isEmpty
+    else { return nil }
     guard
-      let builtIn = FunctionCatalog.functions(named: name).first(where: {
+      let builtIn = FunctionCatalog.functions(named: name, in: context.dialect).first(where: {
         $0.argumentTypes.count == call.arguments.count
       })
     else { throw try undefinedFunction(call) }
@@ -50,7 +52,7 @@ extension ExpressionBinder {
       .call(.routine, [.constant(.oid(id.rawValue), .oid)] + arguments, type)
     }
     if let fact = SessionFact(rawValue: name), call.arguments.isEmpty, fact != .processID || context.isInDefault,
-      let function = FunctionCatalog.functions(named: name).first
+      let function = FunctionCatalog.functions(named: name, in: context.dialect).first
     {
       return leftToSession(function.id, [], fact.type)
     }

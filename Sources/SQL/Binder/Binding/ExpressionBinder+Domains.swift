@@ -78,14 +78,18 @@ extension ExpressionBinder {
   private func declaredResult(of call: FunctionCallSyntax) -> DeclaredType? {
     let own = context.ownFunctions(named: call.name).compactMap(\.function)
     if own.contains(where: { $0.declaredResult != nil }) {
-      if own.count == 1, !FunctionCatalog.knows(call.name.last ?? "") { return own[0].declaredResult }
+      if own.count == 1, !FunctionCatalog.knows(call.name.last ?? "", in: context.dialect) {
+        return own[0].declaredResult
+      }
       var binder = self
       if let chosen = try? binder.resolvedOwnFunction(call) { return chosen.function.declaredResult }
     }
     guard call.argumentNames.isEmpty, !call.isVariadic else { return nil }
     let signatures =
       own.map { ($0.parameters.map(\.type.kind), $0.result.kind) }
-      + FunctionCatalog.functions(named: call.name.last ?? "").map { ($0.argumentTypes, $0.returnType) }
+      + FunctionCatalog.functions(named: call.name.last ?? "", in: context.dialect).map {
+        ($0.argumentTypes, $0.returnType)
+      }
     let generic = signatures.filter { $0.0.count == call.arguments.count && $0.1.isPolymorphic }
     // Once for each argument, however many functions have the name.
     let given = generic.isEmpty ? [] : call.arguments.map { domains(of: [$0])?.first }

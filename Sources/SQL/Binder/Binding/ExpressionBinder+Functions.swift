@@ -39,13 +39,16 @@ extension ExpressionBinder {
       }
     }
     if let window = call.window { return try windowFunction(name, call, over: window) }
-    if call.isWithinGroup || FunctionCatalog.hasAggregate(named: name) { return try aggregate(name, call) }
+    if call.isWithinGroup || FunctionCatalog.hasAggregate(named: name, in: context.dialect) {
+      return try aggregate(name, call)
+    }
     try call.requireNoPartOfAggregate()
     if WindowCall.Function(rawValue: name) != nil, name != WindowCall.Function.aggregate.rawValue {
       throw SQLError(.wrongObjectType, "window function \(name) requires an OVER clause", at: call.location)
     }
+    if let own = try functionOf18(name, call) { return own }
     if let session = try sessionFunction(name, call) { return session }
-    if FunctionCatalog.functions(named: name).isEmpty, !isOfExtension {
+    if FunctionCatalog.functions(named: name, in: context.dialect).isEmpty, !isOfExtension {
       if let field = try fieldOfRow(call) { return field }
       try context.requireNoPageFunction(call)
       if Extension.providing(function: name) != nil || Extension.type(named: name) != nil {
@@ -79,12 +82,15 @@ extension ExpressionBinder {
     let isInOrder = call.argumentNames.isEmpty
     if !isInOrder { try putInOrder(name, &call) }
     var arguments = try unsettled(call.arguments)
-    let takesElements = call.isVariadic && FunctionCatalog.functions(named: name).contains { $0.variadicType == .any }
+    let takesElements =
+      call.isVariadic
+      && FunctionCatalog.functions(named: name, in: context.dialect).contains { $0.variadicType == .any }
     let (hasArrayOfRest, casts, location) = (call.isVariadic && !takesElements, context.implicitCasts, call.location)
+    let dialect = context.dialect
     func resolve(_ given: [Expression]) throws(SQLError) -> ResolvedCall {
       do {
         return try FunctionCatalog.resolveFunction(
-          name, given.map(\.type), hasArrayOfRest: hasArrayOfRest, casts: casts)
+          name, given.map(\.type), hasArrayOfRest: hasArrayOfRest, casts: casts, in: dialect)
       } catch { throw error.at(location) }
     }
     var resolved = try resolve(arguments)
@@ -116,7 +122,9 @@ extension ExpressionBinder {
 
   /// Brings arguments that were given by name to their places; what is left out between them gets its default.
   private mutating func putInOrder(_ name: String, _ call: inout FunctionCallSyntax) throws(SQLError) {
-    let named = FunctionCatalog.functions(named: name) + FunctionCatalog.laterFunctions(named: name)
+    let named =
+      FunctionCatalog.functions(named: name, in: context.dialect)
+      + FunctionCatalog.laterFunctions(named: name, in: context.dialect)
     let fitting = named.first { function in
       call.argumentNames.allSatisfy { $0.isEmpty || function.argumentNames.contains($0) }
     }
@@ -192,7 +200,8 @@ extension ExpressionBinder {
     let arguments = try unsettled(call.arguments)
     let resolved: ResolvedAggregate
     do {
-      resolved = try FunctionCatalog.resolveAggregate(name, arguments.map(\.type), casts: context.implicitCasts)
+      resolved = try FunctionCatalog.resolveAggregate(
+        name, arguments.map(\.type), casts: context.implicitCasts, in: context.dialect)
     } catch { throw error.at(call.location) }
     if arguments.isEmpty, !call.isStar {
       throw SQLError(

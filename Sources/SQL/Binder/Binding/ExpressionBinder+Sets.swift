@@ -67,7 +67,9 @@ extension BindingContext {
   /// Whether the expression calls a function that may return a set.
   func yieldsSet(_ syntax: ExpressionSyntax) -> Bool {
     if case .call(let call) = syntax {
-      if FunctionCatalog.hasSetFunction(named: call.name.last ?? "") || yieldsRowsOfExtension(call) { return true }
+      if FunctionCatalog.hasSetFunction(named: call.name.last ?? "", in: dialect) || yieldsRowsOfExtension(call) {
+        return true
+      }
       if ownFunctions(named: call.name).contains(where: { $0.function?.returnsSet == true }) {
         return true
       }

@@ -137,8 +137,8 @@ extension ExpressionBinder {
     var bound = WindowCall(
       function: .aggregate, arguments: [], partition: [], order: [], countsRows: false, start: .unbounded,
       end: .currentRow, type: .int8)
-    if FunctionCatalog.hasAggregate(named: name)
-      || FunctionCatalog.laterFunctions(named: name).first?.kind == .aggregate
+    if FunctionCatalog.hasAggregate(named: name, in: context.dialect)
+      || FunctionCatalog.laterFunctions(named: name, in: context.dialect).first?.kind == .aggregate
     {
       if call.isDistinct {
         throw SQLError(.featureNotSupported, "DISTINCT is not implemented for window functions", at: call.location)
@@ -152,7 +152,7 @@ extension ExpressionBinder {
       return bound
     }
     guard let function = WindowCall.Function(rawValue: name), function != .aggregate else {
-      if FunctionCatalog.hasFunction(named: name) {
+      if FunctionCatalog.hasFunction(named: name, in: context.dialect) {
         throw SQLError(
           .wrongObjectType, "OVER specified, but \(name) is not a window function nor an aggregate function",
           at: call.location)

@@ -294,7 +294,8 @@ package struct ExpressionBinder {
     }
     // What is wrong inside a literal is shown there.
     var value = try coerce(
-      bound, to: target, .explicit, at: isLiteral(operand) ? operand.location : location ?? type.location)
+      castOf18(bound, to: target) ?? bound, to: target, .explicit,
+      at: isLiteral(operand) ? operand.location : location ?? type.location)
     // A literal has the collation of its type, which for `name` is not the database's.
     if isLiteral(operand), target.kind.holdsNames, let own = try context.defaultCollation(of: target.kind) {
       value = value.collated(byDefault: own)

@@ -43,7 +43,7 @@ package struct FunctionBody {
   private static func readsSearchPath(_ body: String) -> Bool {
     body.lowercased().split { !$0.isLetter && $0 != "_" }.contains { word in
       if word == "search_path" || (try? TypeCatalog.named(String(word)))?.kind.isObjectName == true { return true }
-      return FunctionCatalog.hasFunction(named: String(word))
+      return FunctionCatalog.hasFunction(named: String(word), in: .postgres18)
         && (["to_reg", "pg_get_", "has_", "format_type"].contains { word.hasPrefix($0) }
           || ["_is_visible", "_size"].contains { word.hasSuffix($0) })
     }
@@ -51,7 +51,7 @@ package struct FunctionBody {
 
   private static func callsSetFunction(_ syntax: ExpressionSyntax) -> Bool {
     guard case .call(let call) = syntax else { return syntax.children.contains(where: callsSetFunction) }
-    return FunctionCatalog.hasSetFunction(named: call.name.last ?? "")
+    return FunctionCatalog.hasSetFunction(named: call.name.last ?? "", in: .postgres18)
       || call.arguments.contains(where: callsSetFunction)
   }
 

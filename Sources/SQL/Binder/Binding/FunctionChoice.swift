@@ -29,11 +29,13 @@ struct FunctionChoice {
     }
   }
 
-  /// Adds those that PostgreSQL 15 would find in `pg_catalog` and in the database's extensions.
+  /// Adds those that PostgreSQL would find in `pg_catalog` and in the database's extensions.
   mutating func addBuiltIn() {
     let name = call.name.last ?? ""
     let schemas = context.searchPath.routineSchemas(for: call.name)
-    for function in FunctionCatalog.functions(named: name) + FunctionCatalog.extensionFunctions(named: name) {
+    for function in FunctionCatalog.functions(named: name, in: context.dialect)
+      + FunctionCatalog.extensionFunctions(named: name)
+    {
       guard let rank = context.rank(ofBuiltIn: function.id, among: schemas) else { continue }
       let requiredCount = function.argumentTypes.count - function.defaults.count
       let parameters = function.argumentTypes.enumerated().map { place, type in
@@ -77,7 +79,7 @@ extension ExpressionBinder {
     let name = call.name.last ?? ""
     let own = context.ownFunctions(named: call.name)
     if own.isEmpty { return [] }
-    guard FunctionCatalog.knows(name) else {
+    guard FunctionCatalog.knows(name, in: context.dialect) else {
       // The functions that only Apus has list no parameters. No user's function replaces them.
       var probe = self
       return call.name.count == 1 && (try? probe.sessionFunction(name, call)) != nil ? [] : own
@@ -159,15 +161,15 @@ extension BindingContext {
       named = named.filter { $0.schema != new.schema || $0.name != new.name } + [new]
     }
     // Stored SQL calls the functions of users by their ids, so no later namesake changes its meaning.
-    if named.isEmpty || isStored && FunctionCatalog.knows(name) { return [] }
+    if named.isEmpty || isStored && FunctionCatalog.knows(name, in: dialect) { return [] }
     return searchPath.routineSchemas(for: names).flatMap { schema in named.filter { $0.schema == schema } }
   }
 }
 
 extension FunctionCatalog {
   /// Whether a call of this name may mean a built-in function, or a cast.
-  static func knows(_ name: String) -> Bool {
-    !functions(named: name).isEmpty || !extensionFunctions(named: name).isEmpty || !laterFunctions(named: name).isEmpty
-      || (try? TypeCatalog.named(name)) != nil
+  static func knows(_ name: String, in dialect: Dialect) -> Bool {
+    !functions(named: name, in: dialect).isEmpty || !extensionFunctions(named: name).isEmpty
+      || !laterFunctions(named: name, in: dialect).isEmpty || (try? TypeCatalog.named(name)) != nil
   }
 }

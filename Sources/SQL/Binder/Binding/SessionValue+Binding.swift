@@ -21,7 +21,7 @@ extension SessionValue {
     case .processID:
       context.facts.gatewayNeed?.note()
       return .int4(context.facts.processID)
-    case .version: return .text(ServerVersion.text)
+    case .version: return .text(ServerVersion.text(in: context.dialect))
     case .isInRecovery: return .bool(context.catalog.isStandby)
     case .cloud: return node.map { .text($0.cloud) } ?? .null
     case .region: return node.map { .text($0.region) } ?? .null

@@ -36,7 +36,7 @@ extension StatementBinder {
       } else if case .call(let call) = syntax, !call.columnDefinitions.isEmpty {
         throw .unsupported("a column definition list for this function", at: call.location)
       } else if case .call(let call) = syntax,
-        FunctionCatalog.hasSetFunction(named: name)
+        FunctionCatalog.hasSetFunction(named: name, in: context.dialect)
           && (call.isBuiltIn || call.name[0] == "information_schema" || context.isOfExtension(call))
           || context.yieldsRowsOfExtension(call)
       {

@@ -23,7 +23,9 @@ extension Definer {
     case .dropRoles(let roles, let ifExists): try await dropRoles(roles, ifExists: ifExists)
     case .membership(let change, _): try await store(try await members(after: change), by: command)
     case .setting(let role, let database, let setting):
-      try await store([try holder(of: setting, role: role, database: database)], by: command)
+      let holder = try holder(of: setting, role: role, database: database)
+      if let database { try await DialectChange(of: database, by: self).check(holder) }
+      try await store([holder], by: command)
     case .alterDatabase(let name, let options): try await store([try altered(database: name, options)], by: command)
     case .renameDatabase(let name, let new): try await renameDatabase(name, to: new)
     case .comment(let name, let isOfRole, let text): try await comment(onShared: name, isOfRole: isOfRole, text)

@@ -29,7 +29,7 @@ extension Definer {
       }
     }
     let grantees = try grantees(of: change)
-    let (whole, columns) = try change.privileges()
+    let (whole, columns) = try change.privileges(in: facts.dialect)
     if hasBuiltIn { try rights.requireSuperuser(to: "grant privileges on built-in objects") }
     var changed: [TableDescriptor] = []
     var seen: Set<TableName> = []
@@ -59,7 +59,7 @@ extension Definer {
         isHeld && ["pg_catalog", "sys"].allSatisfy { anyone.allowsReading(systemRelation: relation.name, in: $0) }
     }
     let held: Privileges = [.select, .usage, .execute]
-    let (whole, columns) = try change.privileges()
+    let (whole, columns) = try change.privileges(in: facts.dialect)
     guard isHeld, held.isSuperset(of: columns.reduce(whole ?? []) { $0.union($1.privileges) }) else {
       throw .unsupported(
         "changing the privileges on a built-in object",
@@ -93,7 +93,7 @@ extension Definer {
       let text = "sequence \"\(name)\" only supports USAGE, SELECT, and UPDATE privileges"
       try await notice(SQLError("0LP01", text), .warning)
     }
-    let wanted = isAll ? valid.subtracting(change.isGrant ? .maintain : []) : named.intersection(valid)
+    let wanted = isAll ? valid.subtracting(change.beyondAll(in: facts.dialect)) : named.intersection(valid)
     let (grantor, options) = grantor(of: wanted, on: object, column: column?.id)
     let subject = column.map { "column \"\($0.name)\" of relation \"\(name)\"" }
     if options.isEmpty, rights.privileges(on: object, column: column?.id).isDisjoint(with: valid), !rights.owns(object)
@@ -149,7 +149,7 @@ extension Definer {
     -> TableDescriptor
   {
     let grantees = try grantees(of: change)
-    let (whole, columns) = try change.privileges()
+    let (whole, columns) = try change.privileges(in: facts.dialect)
     guard columns.isEmpty, let whole else { throw SQLError("0LP01", "default privileges cannot be set for columns") }
     if change.items.contains(where: { $0.name != nil }), !change.objects.nameable.isSuperset(of: whole) {
       throw SQLError(
@@ -236,8 +236,13 @@ extension Rights {
 }
 
 extension PrivilegesSyntax {
+  /// What `ALL` leaves out.
+  fileprivate func beyondAll(in dialect: Dialect) -> Privileges { isGrant && dialect < .postgres18 ? .maintain : [] }
+
   /// Those on the whole object, nil where it names columns alone; and those on columns.
-  fileprivate func privileges() throws(SQLError) -> (Privileges?, [(name: String, privileges: Privileges)]) {
+  fileprivate func privileges(in dialect: Dialect) throws(SQLError) -> (
+    Privileges?, [(name: String, privileges: Privileges)]
+  ) {
     var whole: Privileges?
     var columns: [(name: String, privileges: Privileges)] = []
     for item in items {
@@ -246,7 +251,7 @@ extension PrivilegesSyntax {
       }
       // ON TABLE may name a sequence.
       let valid = !item.columns.isEmpty ? .ofColumns : objects.nameable.union(objects == .table ? .usage : [])
-      var privileges = valid.subtracting(isGrant ? .maintain : [])
+      var privileges = valid.subtracting(beyondAll(in: dialect))
       if let name = item.name {
         guard let named = Privileges(named: name) else {
           throw SQLError(.syntaxError, "unrecognized privilege type \"\(name)\"")

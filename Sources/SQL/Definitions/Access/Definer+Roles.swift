@@ -232,7 +232,7 @@ extension Definer {
     if role == nil { try rights.requireOwnership(of: shown(holder)) }
     var stored = holder.role?.settings ?? holder.database?.settings ?? []
     let (id, key) = (role?.id ?? .everyone, setting.name.lowercased())
-    if role != nil || key != DatabaseDescriptor.jobsSetting { try rights.requireMaySet(key) }
+    if role != nil || key != DatabaseDescriptor.jobsSetting && key != Dialect.setting { try rights.requireMaySet(key) }
     let place = stored.firstIndex { $0.role == id && $0.name.lowercased() == key }
     switch setting.change {
     case .value(let values):
@@ -241,6 +241,8 @@ extension Definer {
       var trial = settings
       if key == "role" {
         try requireMembership(of: try self.role(.named(value)))
+      } else if key == Dialect.setting {
+        try DialectChange.requireKnown(value, in: catalog)
       } else {
         try trial.set(key, to: value)
       }

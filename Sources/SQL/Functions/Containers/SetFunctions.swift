@@ -132,8 +132,10 @@ extension FunctionLibrary {
             .timestamp(try DateTime.add(step, to: try value.timestamp()))
           })
     }
-    rows("generate_series_timestamptz") { (values, _, context) throws(SQLError) in
-      let (step, zone) = (try values.argument(2).interval(), context.settings.timeZone)
+    rows("generate_series_timestamptz", "generate_series_timestamptz_at_zone") {
+      (values, _, context) throws(SQLError) in
+      let step = try values.argument(2).interval()
+      let zone = values.count > 3 ? try TimeZoneRule(argument: try values[3].string()) : context.settings.timeZone
       return FunctionRows(
         series:
           try Series(from: values[0], to: values[1], step: values[2], zero: none) { (value) throws(SQLError) in

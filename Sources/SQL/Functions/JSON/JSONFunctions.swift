@@ -80,6 +80,14 @@ extension FunctionLibrary {
       let root = try a.document().root
       return try .document { builder in builder.add(withoutNullMembers: root) }
     }
+    binary(.id(FunctionID(3261).changedIn18.rawValue)) { (a, b) throws(SQLError) in
+      .json(try JSONText.withoutNullMembers(try a.jsonText(), inArrays: try b.boolean()))
+    }
+    binary(.id(FunctionID(3262).changedIn18.rawValue)) { (a, b) throws(SQLError) in
+      let root = try a.document().root
+      let inArrays = try b.boolean()
+      return try .document { builder in builder.add(withoutNullMembers: root, inArrays: inArrays) }
+    }
     unary("jsonb_pretty") { (a) throws(SQLError) in
       var buffer = TextBuffer()
       try buffer.append(pretty: try a.document().root, indent: 0)
@@ -121,16 +129,15 @@ extension JSONB.Builder {
     }
   }
 
-  fileprivate mutating func add(withoutNullMembers part: JSONB.Part) {
+  fileprivate mutating func add(withoutNullMembers part: JSONB.Part, inArrays: Bool = false) {
     guard part.isContainer else { return add(part) }
     begin(like: part)
     var names = part.names
     for value in part.values {
-      if let name = names.next() {
-        if value.kind == .null { continue }
-        add(name)
-      }
-      add(withoutNullMembers: value)
+      let name = names.next()
+      if value.kind == .null, name != nil || inArrays { continue }
+      if let name { add(name) }
+      add(withoutNullMembers: value, inArrays: inArrays)
     }
     end()
   }

@@ -78,6 +78,10 @@ extension JSONPathRun {
     case .method(.size) where !isArray:
       try misfit("22039", "jsonpath item method .size() can only be applied to an array")
     case .method(let method): for result in try call(method, on: item) { try yield(result) }
+    case .conversion(let method, let arguments):
+      try yield(
+        try JSONPathConversion(method: method, arguments: arguments, usesZone: usesZone, context: context).apply(
+          to: item))
     case .datetime(let template):
       guard template == nil else { throw SQLError(.featureNotSupported, "a template in .datetime() is not supported") }
       guard let text = item.string else {
@@ -152,7 +156,7 @@ extension JSONPath.Step {
   /// Whether lax mode applies it to each element of an array.
   fileprivate var unwrapsArrays: Bool {
     switch self {
-    case .member, .allMembers, .filter, .datetime: true
+    case .member, .allMembers, .filter, .datetime, .conversion: true
     case .method(let method): method != .type && method != .size
     case .allElements, .elements, .descendants: false
     }

@@ -34,7 +34,7 @@ final class JSONPathRun {
   private let root: JSONB.Part
   /// Nil for an operator, where all variables are null.
   private let variables: JSONB.Part?
-  private let usesZone: Bool
+  let usesZone: Bool
   /// The objects that `.keyvalue()` has taken apart.
   var objectCount: Int64 = 0
   /// Covers the longest sequence of items.

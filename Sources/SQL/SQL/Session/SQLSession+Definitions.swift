@@ -84,6 +84,7 @@ private struct SessionOfDefinition: DefiningSession {
   let sourceText: String
   let parameters: [Datum]
   let sink: any ResultSink
+  var dialectOfNewDatabases: Dialect { session.limits.dialectOfNewDatabases }
   /// Of the function whose `CREATE TABLE AS` it is.
   let variables: RoutineVariables?
 

@@ -38,7 +38,7 @@ extension SQLSession {
 
   func bindingContext() -> BindingContext {
     var context = BindingContext(
-      catalog: catalog, virtualTables: .standard, searchPath: searchPath, format: formatSettings,
+      catalog: catalog, virtualTables: .of(facts.dialect), searchPath: searchPath, format: formatSettings,
       now: transaction?.startTime ?? now(), facts: facts)
     (context.roles.current, context.roles.session) = (settings.role, settings.sessionRole)
     (context.roles.appliesRowSecurity, context.roles.forbidsViews) = (
@@ -164,7 +164,7 @@ extension SQLSession {
     var limits = self.limits.execution
     limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
     let shared = Executor.Session(
-      dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard)
+      dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .of(facts.dialect))
     let executor = Executor(
       session: shared, evaluation: evaluation.ofOtherStatement(parameters: []), deadline: nil, limits: limits,
       sequenceValues: sequenceValues)

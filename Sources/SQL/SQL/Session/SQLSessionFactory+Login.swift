@@ -16,6 +16,7 @@ extension SQLSessionFactory {
         .objectNotInPrerequisiteState, "database \"\(facts.database)\" is not currently accepting connections")
     }
     facts.locale = database.database?.locale ?? DatabaseLocale()
+    if catalog.clusterVersion >= ClusterVersion.dialects { facts.dialect = database.database?.dialect ?? .postgres15 }
     guard let object = catalog.roleObject(named: facts.user), let role = object.role else {
       if trustsAnyName { return }
       throw SQLError("28000", "role \"\(facts.user)\" does not exist")
@@ -51,6 +52,7 @@ extension SQLSessionFactory {
     var settings = Settings(
       user: facts.user, role: facts.loginRole, isSuperuser: rights.isSuperuser, connectionsMax: limits.connectionsMax)
     settings.start(in: facts.locale)
+    settings.start(in: facts.dialect)
     if limits.logMinDurationMilliseconds >= 0 {
       try settings.start("log_min_duration_statement", "\(limits.logMinDurationMilliseconds)")
     }

@@ -30,6 +30,7 @@ package struct SessionLimits: Sendable {
   package var audit: (@Sendable (_ user: String, _ database: String, _ tag: String, _ redactedText: String) -> Void)?
   /// The node's `log_min_duration_statement`, with which sessions begin.
   package var logMinDurationMilliseconds = -1
+  package var dialectOfNewDatabases = Dialect.postgres15
   package var logSlowStatement: (@Sendable (SlowStatement) -> Void)?
   package var logReplay: (@Sendable (ReplayReport) -> Void)?
   /// Nil on a node that records no spans.
@@ -171,6 +172,7 @@ package struct SQLSessionFactory: SessionFactory {
     let plane = isOwn ? dataPlane : planes.plane(of: DatabaseName(name: facts.database), dataPlane)
     facts.clusterDatabases = limits.databases.sorted()
     facts.locale = facts.databaseObject(in: plane.catalog).database?.locale ?? DatabaseLocale()
+    facts.dialect = settings.dialect
     facts.isObserver = true
     facts.gatewayNeed = GatewayNeed()
     var own = limits

@@ -21,3 +21,6 @@ struct catalog_table catalog_family_functions(void);
 struct catalog_table catalog_conversions(void);
 struct catalog_table catalog_function_costs(void);
 struct catalog_table catalog_type_modifiers(void);
+struct catalog_table catalog_functions_18(void);
+struct catalog_table catalog_aggregates_18(void);
+struct catalog_table catalog_relations_18(void);

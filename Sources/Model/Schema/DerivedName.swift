@@ -1,10 +1,10 @@
 /// The names of constraints, indexes and sequences that a statement leaves unnamed. Later migrations drop them by these names, so
 /// they are PostgreSQL's to the byte.
-enum DerivedName {
+package enum DerivedName {
   private static let bytesMax = 63
 
   /// `table_columns_suffix`, with a number behind it while that is taken. The longer of the first two parts is cut to fit.
-  static func of(
+  package static func of(
     _ table: String, _ columns: [String] = [], _ suffix: String, isTaken: (String) -> Bool = { _ in false }
   )
     -> String
