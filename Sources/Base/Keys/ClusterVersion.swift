@@ -123,6 +123,8 @@ package enum ClusterVersion {
   package static let redisTracking: UInt32 = 14
   /// An index build waits between its steps for as long as its table's writers take.
   package static let patientBuilds: UInt32 = 14
+  /// A table may inherit from others.
+  package static let inheritance: UInt32 = 14
   /// A primary key may hash the tags of its values.
   package static let hashTags: UInt32 = 14
   /// A function of an extension may be marked as immutable.

@@ -118,6 +118,8 @@ struct Selection: Sendable {
     guard (1...63).contains(newName.name.utf8.count) else { throw SQLError("42602", "a name has 1 to 63 bytes") }
     var parts = TableParts(of: table, in: image.catalog)
     warnings += parts.dropForeignKeys().map { "foreign key \"\($0)\" is left out" }
+    if parts.dropParents() { warnings.append("the table inherits from no other") }
+    if image.catalog.hasChildren(table.id) { warnings.append("the tables that inherit from it are left out") }
     adoption.objects = parts.renamed(TableName(schema: schema, name: newName.name), among: live)
     try complete(moving: (source, target))
     pauseExpiry()

@@ -20,6 +20,15 @@ struct TableParts {
     return dropped.map(\.name)
   }
 
+  /// - Returns: whether the table had parents. What it has inherited from them is its own from then on.
+  mutating func dropParents() -> Bool {
+    if objects[0].traits.parents.isEmpty { return false }
+    objects[0].traits.parents = []
+    for place in objects[0].columns.indices { objects[0].columns[place].isInherited = false }
+    for place in objects[0].checks.indices { objects[0].checks[place].isInherited = false }
+    return true
+  }
+
   /// The other names begin with the table's new one, and are free.
   func renamed(_ new: TableName, among live: CatalogSnapshot) -> [TableDescriptor] {
     let old = objects[0].name

@@ -43,7 +43,8 @@ struct ExpiryTarget: Sendable {
       let policy = declarer.traits.expiryPolicy, var options = policy.expiry
     else { return nil }
     self.rows = rows
-    declarerName = Self.name(of: declarer)
+    // Its children have options of their own.
+    declarerName = (declarer.isDivided ? "" : "ONLY ") + Self.name(of: declarer)
     condition =
       switch rows.partition {
       case let own? where declarer.id == table.id: "\(Partitioning.columnName) = \(own.number)"

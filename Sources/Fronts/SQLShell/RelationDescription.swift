@@ -79,6 +79,7 @@ struct RelationDescription {
     }
     lines += try triggers()
     if kind == "p" { lines += try partitions() }
+    if kind == "r" { lines += try inheritance() }
     return isTable ? try lines + distribution() : lines
   }
 
@@ -113,7 +114,7 @@ struct RelationDescription {
     let parent = try catalog.values(
       """
       SELECT format('Partition of: %s %s', h.inhparent::regclass, pg_get_expr(c.relpartbound, c.oid))
-      FROM pg_catalog.pg_class c JOIN pg_catalog.pg_inherits h ON h.inhrelid = c.oid WHERE c.oid = \(id)
+      FROM pg_catalog.pg_class c JOIN pg_catalog.pg_inherits h ON h.inhrelid = c.oid WHERE c.oid = \(id) AND c.relispartition
       """)
     return kind == "p" ? try parent + catalog.values("SELECT 'Partition key: ' || pg_get_partkeydef(\(id))") : parent
   }
@@ -128,6 +129,20 @@ struct RelationDescription {
     if all.isEmpty { return ["Number of partitions: 0"] }
     guard isVerbose else { return ["Number of partitions: \(all.count) (Use \\d+ to list them.)"] }
     return ["Partitions: " + all.joined(separator: ",\n            ")]
+  }
+
+  private func inheritance() throws(PostgresError) -> [String] {
+    let parents = try catalog.values(
+      """
+      SELECT h.inhparent::regclass FROM pg_catalog.pg_class c JOIN pg_catalog.pg_inherits h ON h.inhrelid = c.oid
+      WHERE c.oid = \(id) AND NOT c.relispartition ORDER BY h.inhseqno
+      """)
+    let children = try catalog.values(
+      "SELECT inhrelid::regclass::text FROM pg_catalog.pg_inherits WHERE inhparent = \(id) ORDER BY 1")
+    let lines = parents.isEmpty ? [] : ["Inherits: " + parents.joined(separator: ",\n          ")]
+    if children.isEmpty { return lines }
+    guard isVerbose else { return lines + ["Number of child tables: \(children.count) (Use \\d+ to list them.)"] }
+    return lines + ["Child tables: " + children.joined(separator: ",\n              ")]
   }
 
   private func indexes() throws(PostgresError) -> [String] {

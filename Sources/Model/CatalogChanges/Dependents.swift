@@ -139,6 +139,7 @@ package struct Dependents {
       if let base = object.domain?.base?.id ?? object.domain?.type.kind.ownEnumeration.map({ TableID($0) }) {
         users[base, default: []].append(whole)
       }
+      for parent in object.traits.parents { users[parent, default: []].append(whole) }
       for type in object.function?.typesOfUsers ?? [] { users[type, default: []].append(whole) }
       for function in object.functionsOfDefaults where catalog.tables[function]?.function != nil {
         users[function, default: []].append(whole)

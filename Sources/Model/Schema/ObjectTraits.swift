@@ -21,6 +21,8 @@ package struct ObjectTraits: Sendable {
   /// In the order of their names.
   package var policies: [Policy] = []
   package var replicaIdentity = ReplicaIdentity.standard
+  /// The tables that it inherits from, in their order. A descriptor stores them apart from the other traits.
+  package var parents: [TableID] = []
 
   // Of a view. Nil for an option that was not given.
   package var isSecurityInvoker: Bool?

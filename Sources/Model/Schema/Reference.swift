@@ -16,7 +16,7 @@ package struct Reference: Hashable, Sendable {
     case index(TableID)
     /// The columns at these positions are the table's primary key.
     case primaryKey([Int])
-    /// A table keeps a copy of the domain's rules and default, or of the enumeration's labels.
+    /// A table keeps a copy of the domain's rules and default, or of the enumeration's labels, or of its parent's columns and checks.
     case rules
   }
 
@@ -73,6 +73,7 @@ extension CatalogSnapshot {
     let functions = object.checks.flatMap(\.expression.recordedFunctions) + object.indexes.flatMap(\.recordedFunctions)
     all += functions.map { Reference($0) }
     all += object.fixedEnumerations.sorted().map { Reference(TableID($0), .rules) }
+    all += object.traits.parents.map { Reference($0, .rules) }
     for key in object.foreignKeys {
       all.append(
         Reference(key.referencedTable, key.referencedIndex.map { .index($0) } ?? .primaryKey(key.referencedColumns)))
@@ -118,7 +119,7 @@ extension TableDescriptor {
   /// Whether each reference to this state of an object holds for a later state, too. That spares the search for its users.
   package func keepsReferences(in later: TableDescriptor?) -> Bool {
     guard let later, domain == nil, labels == nil, keyPositions == later.keyPositions else { return false }
-    return indexes.allSatisfy { later.index(relation: $0.relation) != nil }
+    return passesOnSame(as: later) && indexes.allSatisfy { later.index(relation: $0.relation) != nil }
       && columns.allSatisfy { column in
         column.isDropped
           || later.column(id: column.id).map { $0.name == column.name && $0.type == column.type } ?? false

@@ -15,7 +15,7 @@ package struct Revisions: Sendable {
     var readLimits: ReadLimits?
     var buildSteps = BuildSteps()
     /// When the object was created; zero where this replica has not seen that.
-    var birth = HybridTime.zero
+    package var birth = HybridTime.zero
 
     package init(version: UInt64, time: HybridTime) {
       self.version = version

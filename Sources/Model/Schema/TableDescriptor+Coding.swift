@@ -43,7 +43,8 @@ extension ByteWriter {
     if !table.triggers.isEmpty { flags |= 4 }
     if !table.traits.isStandard { flags |= 8 }
     // A second byte of flags follows all the rest.
-    let laterFlags: UInt8 = (table.partPlaces.isEmpty ? 0 : 1) | (table.mark == nil ? 0 : 2)
+    var laterFlags: UInt8 = (table.partPlaces.isEmpty ? 0 : 1) | (table.mark == nil ? 0 : 2)
+    if !table.traits.parents.isEmpty { laterFlags |= 4 }
     if laterFlags != 0 { flags |= 16 }
     if table.hasLayout { flags |= 32 }
     if table.keyLayout.colocation != nil { flags |= 64 }
@@ -61,6 +62,7 @@ extension ByteWriter {
     if laterFlags != 0 { write(laterFlags) }
     if laterFlags & 1 != 0 { writeArray(table.partPlaces) { $0.write($1) } }
     if let mark = table.mark { writeSigned(mark) }
+    if laterFlags & 4 != 0 { writeArray(table.traits.parents) { $0.writeVarint(UInt64($1.rawValue)) } }
   }
 
   package mutating func write(_ storage: StorageID) {
@@ -75,7 +77,8 @@ extension ByteWriter {
     write(column.isNotNull)
     writeOptional(column.defaultValue) { $0.write($1) }
     let isFilled = column.readableFrom != .zero
-    let marks = (column.isHidden ? ColumnDescriptor.hiddenMark : 0) | (isFilled ? ColumnDescriptor.filledMark : 0)
+    var marks = (column.isHidden ? ColumnDescriptor.hiddenMark : 0) | (isFilled ? ColumnDescriptor.filledMark : 0)
+    if column.isInherited { marks |= ColumnDescriptor.inheritedMark }
     write(marks | (column.notNullName == nil ? 0 : ColumnDescriptor.notNullNameMark))
     if isFilled { writeFixed(column.readableFrom.rawValue) }
     if let name = column.notNullName { write(name) }
@@ -120,7 +123,10 @@ extension ByteWriter {
     write(check.name)
     write(check.expression)
     write(check.sql)
-    write(check.isValidated)
+    var marks = check.isValidated ? CheckConstraint.validatedMark : 0
+    if check.isInherited { marks |= CheckConstraint.inheritedMark }
+    if !check.isInheritable { marks |= CheckConstraint.noInheritMark }
+    write(marks)
   }
 
   package mutating func write(_ sequence: SequenceDescriptor) {
@@ -167,11 +173,14 @@ extension ByteReader {
     }
     if flags & 128 != 0 { table.partitionStorages = try readPartitionStorages() }
     let laterFlags = flags & 16 == 0 ? 0 : try readByte()
-    guard laterFlags < 4, (laterFlags == 0) == (flags & 16 == 0) else { throw .malformed(what: "flags of a table") }
+    guard laterFlags < 8, (laterFlags == 0) == (flags & 16 == 0) else { throw .malformed(what: "flags of a table") }
     if laterFlags & 1 != 0 {
       table.partPlaces = try readArray { reader throws(CodingError) in try reader.readPartPlace() }
     }
     if laterFlags & 2 != 0 { table.mark = try readSigned() }
+    if laterFlags & 4 != 0 {
+      table.traits.parents = try readArray { reader throws(CodingError) in try reader.readTableID() }
+    }
     if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
     guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {
       throw .malformed(what: "primary key")
@@ -215,7 +224,8 @@ extension ByteReader {
       defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
     let marks = try readByte()
     let known = ColumnDescriptor.hiddenMark | ColumnDescriptor.filledMark | ColumnDescriptor.notNullNameMark
-    guard marks & ~known == 0 else { throw .malformed(what: "column") }
+    guard marks & ~(known | ColumnDescriptor.inheritedMark) == 0 else { throw .malformed(what: "column") }
+    column.isInherited = marks & ColumnDescriptor.inheritedMark != 0
     column.isHidden = marks & ColumnDescriptor.hiddenMark != 0
     if marks & ColumnDescriptor.filledMark != 0 { column.readableFrom = HybridTime(rawValue: try readFixed()) }
     if marks & ColumnDescriptor.notNullNameMark != 0 { column.notNullName = try readString() }
@@ -251,8 +261,13 @@ extension ByteReader {
   }
 
   package mutating func readCheckConstraint() throws(CodingError) -> CheckConstraint {
-    CheckConstraint(
-      name: try readString(), expression: try readExpression(), sql: try readStoredSQL(), isValidated: try readBool())
+    var check = CheckConstraint(name: try readString(), expression: try readExpression(), sql: try readStoredSQL())
+    let marks = try readByte()
+    guard marks < 2 * CheckConstraint.noInheritMark else { throw .malformed(what: "check") }
+    check.isValidated = marks & CheckConstraint.validatedMark != 0
+    check.isInherited = marks & CheckConstraint.inheritedMark != 0
+    check.isInheritable = marks & CheckConstraint.noInheritMark == 0
+    return check
   }
 
   package mutating func readSequenceDescriptor() throws(CodingError) -> SequenceDescriptor {
@@ -268,7 +283,14 @@ extension ByteReader {
 extension ColumnDescriptor {
   fileprivate static let hiddenMark: UInt8 = 1
   fileprivate static let filledMark: UInt8 = 2
+  fileprivate static let inheritedMark: UInt8 = 4
   fileprivate static let notNullNameMark: UInt8 = 64
+}
+
+extension CheckConstraint {
+  fileprivate static let validatedMark: UInt8 = 1
+  fileprivate static let inheritedMark: UInt8 = 2
+  fileprivate static let noInheritMark: UInt8 = 4
 }
 
 extension PrimaryKey {

@@ -289,6 +289,8 @@ package struct ColumnDescriptor: Sendable {
   package var defaultValue: DefaultValue?
   /// The row id of a table without a primary key, filled by the gateway, or a column that was dropped: not shown.
   package var isHidden: Bool
+  /// Whether only parents define it, so that it goes with their columns.
+  package var isInherited = false
   /// What rows have in it that were written before there was the column; NULL where this is nil.
   package var missingValue: Datum?
   /// The domain that it was declared with; `type` is the type below it.
@@ -363,6 +365,10 @@ package struct CheckConstraint: Sendable {
   package var sql: String
   /// False behind `NOT VALID`: older rows may break it.
   package var isValidated: Bool
+  /// Whether only parents define it, so that it goes with their checks.
+  package var isInherited = false
+  /// False behind `NO INHERIT`.
+  package var isInheritable = true
   package init(name: String, expression: Expression, sql: String, isValidated: Bool = true) {
     self.isValidated = isValidated
     self.name = name

@@ -28,8 +28,18 @@ extension AlterationSyntax {
     case .addIdentity: .addOther
     case .setTrait, .enableTrigger: .rest
     case .validateConstraint, .skipForeignKeys, .setIdentity, .alterConstraint, .changeOwner, .setTablespace, .tune,
-      .split, .attachPartition, .detachPartition, .attachIndex, .distribute:
+      .split, .attachPartition, .detachPartition, .attachIndex, .distribute, .inherit, .noInherit:
       .rest
+    }
+  }
+
+  /// For a partition or a partitioned table.
+  func requireNoParentChange(of table: TableDescriptor) throws(SQLError) {
+    switch self {
+    case .inherit, .noInherit:
+      let kind = table.partition == nil ? "partitioned table" : "a partition"
+      throw SQLError(.wrongObjectType, "cannot change inheritance of \(kind)")
+    default: break
     }
   }
 

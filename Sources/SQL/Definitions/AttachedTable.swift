@@ -3,7 +3,7 @@ import Keys
 import Schema
 import Values
 
-/// Compares a table that is to become a partition with the partitioned table.
+/// Compares a table that is to become a partition or a child with its parent.
 /// It must have all that PostgreSQL asks of it, and nothing that it would lose.
 struct AttachedTable {
   let given: TableDescriptor
@@ -20,6 +20,11 @@ struct AttachedTable {
         "table \"\(given.name)\" contains column \"\(column.name)\" not found in parent \"\(table.name)\"",
         detail: "The new partition may contain only the columns present in parent.")
     }
+    try requireInheritedParts()
+  }
+
+  /// The same for a child, which may have further columns.
+  func requireInheritedParts() throws(SQLError) {
     for column in table.visibleColumns {
       guard let own = given.visibleColumns.first(where: { $0.name == column.name }) else {
         throw SQLError(.datatypeMismatch, "child table is missing column \"\(column.name)\"")
@@ -43,7 +48,9 @@ struct AttachedTable {
     }
   }
 
-  private func require(_ own: ColumnDescriptor, toBe column: ColumnDescriptor) throws(SQLError) {
+  static func requireType(of own: ColumnDescriptor, in given: TableDescriptor, toBe column: ColumnDescriptor)
+    throws(SQLError)
+  {
     let name = "column \"\(column.name)\""
     guard own.type == column.type, own.domain?.type == column.domain?.type else {
       throw SQLError(.datatypeMismatch, "child table \"\(given.name)\" has different type for \(name)")
@@ -51,6 +58,11 @@ struct AttachedTable {
     guard own.collation == column.collation else {
       throw SQLError("42P21", "child table \"\(given.name)\" has different collation for \(name)")
     }
+  }
+
+  private func require(_ own: ColumnDescriptor, toBe column: ColumnDescriptor) throws(SQLError) {
+    try Self.requireType(of: own, in: given, toBe: column)
+    let name = "column \"\(column.name)\""
     guard own.isNotNull || !column.isNotNull else {
       throw SQLError(.datatypeMismatch, "\(name) in child table must be marked NOT NULL")
     }

@@ -364,6 +364,12 @@ struct ConstraintBuilder {
 
   // MARK: - Checks
 
+  /// For a check with `NO INHERIT`.
+  func requireUndivided() throws(SQLError) {
+    guard table.isDivided else { return }
+    throw SQLError(.invalidTableDefinition, "cannot add NO INHERIT constraint to partitioned table \"\(table.name)\"")
+  }
+
   func check(
     _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax
   ) throws(SQLError) -> CheckConstraint {
@@ -371,10 +377,7 @@ struct ConstraintBuilder {
     binder.storesRoutines = true
     // The binder knows `tableoid` only of a table that exists.
     if table.id == TableID(0) { try SystemColumns.requireNone(in: condition, over: table) }
-    if constraint.isUninherited, table.isDivided {
-      throw SQLError(
-        .invalidTableDefinition, "cannot add NO INHERIT constraint to partitioned table \"\(table.name)\"")
-    }
+    if constraint.isUninherited { try requireUndivided() }
     var bound = try binder.bindUnsettled(condition)
     guard bound.type.kind == .boolean || bound.type.kind == .unknown else {
       throw SQLError(
@@ -394,7 +397,10 @@ struct ConstraintBuilder {
     let name = constraint.name ?? freeName(middle.map { [$0] } ?? [], "check", isTaken: isTaken)
     let sql = binder.storedText(of: condition, boundAs: bound, by: deparser)
     if bound.needsSession { try context.catalog.requireUpgrade(for: "checks that read the catalog or settings") }
-    return CheckConstraint(name: name, expression: binder.stored(bound.leftToSession), sql: "CHECK (\(sql))")
+    var check = CheckConstraint(name: name, expression: binder.stored(bound.leftToSession), sql: "CHECK (\(sql))")
+    check.isInheritable =
+      !constraint.isUninherited || context.catalog.clusterVersion < ClusterVersion.inheritance
+    return check
   }
 }
 

@@ -33,7 +33,9 @@ extension Definer {
     try await protectOldViews(reading: table, changes)
     if alterations.count == 1, case .addConstraint(let constraint) = alterations[0], case .primaryKey = constraint.kind
     {
-      return try await addPrimaryKey(relation, constraint, ifExists: ifExists)
+      try await addPrimaryKey(relation, constraint, ifExists: ifExists)
+      try await FamilyAlteration(of: table, isOnly: relation.isOnly, by: self, changes)?.passOnNotNullOfKey()
+      return
     }
     let followers = changes.catalog.followers(of: table).map(\.table)
     try await alter(table, by: alterations, isOnly: relation.isOnly, changes)
@@ -45,9 +47,13 @@ extension Definer {
   private func alter(
     _ table: TableDescriptor, by alterations: [AlterationSyntax], isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    let family = FamilyAlteration(of: table, isOnly: isOnly, by: self, changes)
     var conversions: [ColumnConversion] = []
     if alterations.contains(where: { $0.pass == .type }) {
       conversions = try await self.conversions(among: alterations, of: try await changes.lock(table.id))
+      for child in try await family?.retypedDescendants(by: alterations) ?? [] {
+        try await convert(try await self.conversions(among: alterations, of: child), of: child, changes)
+      }
     }
     // USING may read a column that the statement drops.
     let read = Set(conversions.flatMap(\.value.columnsUsed)).subtracting(conversions.map(\.position))
@@ -63,12 +69,17 @@ extension Definer {
         try await convert(conversions, of: try changes.table(table.id), changes)
       }
       for alteration in alterations where pass(alteration) == next {
-        try await alter(try changes.table(table.id), alteration, isOnly: isOnly, changes)
+        if let family {
+          try await family.run(alteration)
+        } else {
+          try await alter(try changes.table(table.id), alteration, isOnly: isOnly, changes)
+        }
       }
     }
   }
 
   private func isOneStep(_ alterations: [AlterationSyntax], of table: TableDescriptor) -> Bool {
+    if catalog.hasFamily(table) { return false }
     // The constraints of partitions take several changes.
     if case .addConstraint? = alterations.first, table.partition != nil || table.hasScopedParts { return false }
     if case .skipForeignKeys? = alterations.first, table.partition != nil || table.partitioning != nil { return false }
@@ -114,6 +125,7 @@ extension Definer {
   private func requireFit(
     _ alteration: AlterationSyntax, for table: TableDescriptor, isOnly: Bool
   ) async throws(SQLError) {
+    if table.partition != nil || table.isDivided { try alteration.requireNoParentChange(of: table) }
     if table.partition != nil { return try alteration.requireFit(forPartition: table, of: catalog.shape(of: table)) }
     guard table.isDivided else { return }
     let leavesOutPartitions = isOnly && !catalog.partitions(of: table).isEmpty
@@ -218,6 +230,8 @@ extension Definer {
     case .setTablespace(let name):
       try await setTablespace(of: table, to: try tablespace(named: name), changes)
       try await changes.adjustProxyLocks(of: table.id)
+    case .inherit(let parent): try await ParentChange(definer: self, changes: changes).add(parent, to: table)
+    case .noInherit(let parent): try await ParentChange(definer: self, changes: changes).remove(parent, from: table)
     case .attachPartition(let relation, let bound):
       do throws(SQLError) {
         try await attach(relation, bound, to: table, isOnly: isOnly)

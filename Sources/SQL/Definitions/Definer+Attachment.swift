@@ -58,6 +58,10 @@ extension Definer {
       guard object.syntaxType == .table else { throw SQLError(.wrongObjectType, "\"\(object.name)\" is not a table") }
     }
     let given = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: [])).table(relation)
+    if catalog.hasFamily(given) {
+      let role = given.traits.parents.isEmpty ? "parent" : "child"
+      throw SQLError(.wrongObjectType, "cannot attach inheritance \(role) as partition")
+    }
     if given.isRegional { throw .unsupported("attaching a regional table") }
     if given.id == table.id { throw SQLError(.duplicateTable, "circular inheritance not allowed") }
     try table.requirePersistence(ofPartitionIn: given.schema, to: "attach")

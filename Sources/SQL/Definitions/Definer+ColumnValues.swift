@@ -41,7 +41,8 @@ extension Definer {
     guard !callsRoutine, ColumnSource(defaultOf: column).sequences.count == 1,
       var rewrite = await bulkRewrite(of: table, changes)
     else {
-      let name = "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
+      let only = changes.catalog.hasChildren(id) ? "ONLY " : ""
+      let name = "\(only)\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
       return try await changes.rewritingInPlace(id) { () throws(SQLError) in
         try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column.name)) = DEFAULT")
       }

@@ -400,7 +400,7 @@ extension AlterationSyntax {
     case .addColumn(let column, _):
       !column.isSerial && column.constraints.allSatisfy { if case .null = $0.kind { true } else { false } }
     case .dropColumn, .setDefault, .setNotNull, .setType, .addIdentity, .dropIdentity, .setIdentity, .dropExpression,
-      .alterConstraint, .attachPartition, .detachPartition, .attachIndex, .distribute:
+      .alterConstraint, .attachPartition, .detachPartition, .attachIndex, .distribute, .inherit, .noInherit:
       false
     }
   }

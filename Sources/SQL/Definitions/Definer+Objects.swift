@@ -149,13 +149,17 @@ extension Definer {
     }
     guard let found = try await altered(rename.relation, ifExists: rename.ifExists) else { return }
     let leavesOutPartitions = rename.relation.isOnly && !catalog.partitions(below: found).isEmpty
+    let family = FamilyAlteration(of: found, isOnly: rename.relation.isOnly, by: self, changes)
     switch rename.type {
     case .column:
       guard !leavesOutPartitions else {
         throw SQLError(
           .invalidTableDefinition, "inherited column \"\(rename.part ?? "")\" must be renamed in child tables too")
       }
-      try await renameColumn(rename.part ?? "", of: found, to: rename.name, changes)
+      let descendants = try await family?.descendants(renaming: .column(rename.part ?? "")) ?? []
+      for table in [found] + descendants {
+        try await renameColumn(rename.part ?? "", of: table, to: rename.name, changes)
+      }
     case .constraint:
       try await NotNullDefiner(definer: self, changes: changes).keep(rename.part ?? "", of: found)
       let found = catalog.tables[found.id] ?? found
@@ -171,8 +175,11 @@ extension Definer {
         throw SQLError(
           .undefinedObject, "constraint \"\(rename.part ?? "")\" for table \"\(found.name)\" does not exist")
       }
-      try await changes.redefine(found.id) { table throws(SQLError) in
-        try table.renameConstraint(rename.part ?? "", to: rename.name)
+      let descendants = try await family?.descendants(renaming: .check(rename.part ?? "")) ?? []
+      for id in [found.id] + descendants.map(\.id) {
+        try await changes.redefine(id) { table throws(SQLError) in
+          try table.renameConstraint(rename.part ?? "", to: rename.name)
+        }
       }
     default:
       // An index is renamed where its table lists it.

@@ -19,8 +19,9 @@ extension Definer {
       do throws(SQLError) { object = try truncated(relation) } catch { throw error.located(in: sourceText) }
       if object.partition != nil {
         partitions += catalog.leaves(of: object)
-      } else if !tables.contains(object.id) {
-        tables.append(object.id)
+      } else {
+        let family = [object] + bindingContext().descendants(of: object, named: relation)
+        tables += family.map(\.id).filter { !tables.contains($0) }
       }
     }
     let mayFire = !catalog.tables.ids(.hasTruncateTrigger).isEmpty

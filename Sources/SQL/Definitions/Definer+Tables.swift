@@ -22,11 +22,13 @@ extension Definer {
     if syntax.options.contains(where: \.isOfExpiry) { return try await createExpiringTable(syntax) }
     if let partition = given.partitionOf { return try await createPartition(syntax, partition) }
     let statistics = statisticsObjects(copiedBy: syntax.likes)
-    let changes = try schemaChanges("CREATE TABLE", isOneStep: given.onCommit == nil && statistics.isEmpty)
+    let isOneStep = given.onCommit == nil && statistics.isEmpty && syntax.parents.isEmpty
+    let changes = try schemaChanges("CREATE TABLE", isOneStep: isOneStep)
     let context = bindingContext()
     var table: NewTable
+    let inherited: InheritedParts
     do {
-      table = try TableBuilder.build(syntax, context: context)
+      (table, inherited) = try TableBuilder.build(syntax, context: context)
     } catch { throw error.located(in: sourceText) }
     table.tablespace = try tablespace(named: syntax.tablespace, for: syntax.relation)
     if context.catalog.relation(schema: table.name.schema, name: table.name.name) != nil {
@@ -37,6 +39,7 @@ extension Definer {
       try await skip(existing, .duplicateTable)
       return
     }
+    for message in inherited.notices { try await notice(SQLError("00000", message), .notice) }
     let result = try await changes.change(.createTable(table, ifNotExists: syntax.ifNotExists))
     session.note(syntax.onCommit, of: table.name)
     if case .done(let skipped) = result {
@@ -46,6 +49,7 @@ extension Definer {
       if !skipped.isEmpty { return }
     }
     guard let made = changes.catalog.relation(schema: table.name.schema, name: table.name.name) else { return }
+    if !inherited.parents.isEmpty { try await changes.redefine(made.id) { $0.traits.parents = inherited.parents } }
     for (object, comment) in statistics { try await changes.copy(object, comment: comment, to: made, context) }
   }
 
@@ -142,6 +146,8 @@ extension Definer {
         columns[position].defaultValue = .generated(moved(value), sql: sql)
       }
     }
+    var checks = table.checks
+    for place in checks.indices { checks[place].expression = moved(checks[place].expression) }
     let key: PrimaryKey
     do throws(SQLError) {
       let plain = try TableBuilder.primaryKey(
@@ -152,9 +158,7 @@ extension Definer {
     let replacement = TableName(schema: table.schema, name: CopyName.rewrite.of(table.id))
     let made = NewTable(
       name: replacement, columns: columns, primaryKey: key,
-      checks: table.checks.map {
-        CheckConstraint(name: $0.name, expression: moved($0.expression), sql: $0.sql, isValidated: $0.isValidated)
-      },
+      checks: checks,
       sequences: [], sharding: key.hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []),
       tablespace: table.tablespace)
     try await TableRewrite(

@@ -20,6 +20,9 @@ struct TableBuilder {
   /// An index keeps the primary key, as it can be deferred.
   private var hasDeferrableKey = false
   private var comments: [ObjectPart: String] = [:]
+  private var inherited = InheritedParts()
+  /// How many columns the statement has defined so far.
+  private var ownColumnCount = 0
 
   /// PostgreSQL's limit is 1,600; ours keeps a row's offsets small.
   static let columnCountMax = 1_000
@@ -27,9 +30,11 @@ struct TableBuilder {
   /// The column that is the key of a table without one.
   static let rowIDName = "apus_row_id"
 
-  static func build(_ syntax: CreateTableSyntax, context: BindingContext) throws(SQLError) -> NewTable {
+  static func build(_ syntax: CreateTableSyntax, context: BindingContext) throws(SQLError) -> (NewTable, InheritedParts)
+  {
     var builder = TableBuilder(syntax.withoutRepeatedKeys, context)
-    return try builder.build()
+    let table = try builder.build()
+    return (table, builder.inherited)
   }
 
   /// A column for a table that is there, with the sequence that its values come from, if they do. Constraints that name it
@@ -69,10 +74,13 @@ struct TableBuilder {
   private mutating func build() throws(SQLError) -> NewTable {
     let schema = try Self.targetSchema(syntax.relation, context)
     try Self.check(syntax.options)
+    inherited = try InheritedParts(of: syntax, in: context)
+    columns = inherited.columns
     for place in 0...syntax.columns.count {
       for like in syntax.likes where like.place == place { try copyColumns(like) }
       if place < syntax.columns.count { try add(syntax.columns[place]) }
     }
+    try inherited.requireNoConflicts()
     guard columns.count <= Self.columnCountMax else {
       throw SQLError(SQLState(code: "54011"), "tables can have at most \(Self.columnCountMax) columns")
     }
@@ -98,6 +106,7 @@ struct TableBuilder {
         id: TableID(0), schema: schema, name: tableName, version: 1, columns: columns, primaryKey: primaryKey,
         checks: [], storage: StorageID(table: 0), sequences: []))
     constraints.table.partitioning = partitioning
+    constraints.table.checks = inherited.checks
     for like in syntax.likes { try copyConstraints(like, to: &constraints) }
     try addConstraints(to: &constraints)
     let sharding = ShardingBuilder(context: context, key: primaryKey, columns: columns, kind: "tables")
@@ -123,7 +132,7 @@ struct TableBuilder {
     let source = try source(of: like)
     let notNulls = context.catalog.listedNotNulls(of: source, in: context.dialect)
     for column in source.visibleColumns {
-      if columns.contains(where: { $0.name == column.name }) {
+      if columns.contains(where: { $0.name == column.name && !$0.isInherited }) {
         throw SQLError(
           .duplicateColumn, "column \"\(column.name)\" specified more than once", at: like.relation.location)
       }
@@ -145,6 +154,7 @@ struct TableBuilder {
         comments[.column(copied.id)] = comment
       }
       columns.append(copied)
+      try mergeLastColumn(hasDefault: copied.defaultValue != nil)
     }
     guard like.options.contains(.indexes), source.isTable, source.hasUserKey else { return }
     guard key == nil else {
@@ -170,8 +180,11 @@ struct TableBuilder {
     let places = source.columns.map { column in made.firstIndex { $0.name == column.name } ?? 0 }
     func moved(_ expression: Expression) -> Expression { expression.mapColumns { places[$0] } }
     if like.options.contains(.constraints) {
-      builder.table.checks += source.checks.map {
-        CheckConstraint(name: $0.name, expression: moved($0.expression), sql: $0.sql)
+      for given in source.checks {
+        var check = CheckConstraint(name: given.name, expression: moved(given.expression), sql: given.sql)
+        check.isInheritable = given.isInheritable
+        if !check.isInheritable { try builder.requireUndivided() }
+        try add(named: check.name, to: &builder) { _ in check }
       }
     }
     if like.options.contains(.generated) {
@@ -234,7 +247,9 @@ struct TableBuilder {
     for (constraint, column) in all {
       switch constraint.kind {
       case .check(let condition):
-        builder.table.checks.append(try builder.check(constraint, condition))
+        try add(named: constraint.name, to: &builder) { builder throws(SQLError) in
+          try builder.check(constraint, condition)
+        }
       case .unique(let names, let includes, let nullsAreEqual, let deferral):
         let index = try builder.unique(
           constraint, columns: column.map { [$0] } ?? names, includes: includes, nullsAreEqual: nullsAreEqual,
@@ -266,6 +281,20 @@ struct TableBuilder {
           referencedColumns: made.referencedColumns, referencedIndex: nil))
       foreignKeys.append(made)
     }
+  }
+
+  /// Adds a check, which takes the place of an inherited one of its name.
+  private mutating func add(
+    named name: String?, to builder: inout ConstraintBuilder,
+    check: (ConstraintBuilder) throws(SQLError) -> CheckConstraint
+  ) throws(SQLError) {
+    guard let place = builder.table.checks.firstIndex(where: { $0.name == name && $0.isInherited }) else {
+      let own = try check(builder)
+      return builder.table.checks.append(own)
+    }
+    let known = builder.table.checks.remove(at: place)
+    let merged = try inherited.merged(try check(builder), into: known, of: tableName)
+    builder.table.checks.insert(merged, at: place)
   }
 
   static func targetSchema(_ relation: RelationSyntax, _ context: BindingContext) throws(SQLError) -> String {
@@ -308,7 +337,7 @@ struct TableBuilder {
   // MARK: - Columns
 
   private mutating func add(_ column: ColumnSyntax) throws(SQLError) {
-    if columns.contains(where: { $0.name == column.name }) {
+    if columns.contains(where: { $0.name == column.name && !$0.isInherited }) {
       throw SQLError(
         .duplicateColumn, "column \"\(column.name)\" specified more than once", at: column.location)
     }
@@ -336,6 +365,21 @@ struct TableBuilder {
         "conflicting NULL/NOT NULL declarations for column \"\(column.name)\" of table \"\(tableName)\"",
         at: null.location)
     }
+    try mergeLastColumn(
+      hasDefault: columns[columns.count - 1].defaultValue != nil || column.constraints.contains(where: \.isDefault))
+  }
+
+  /// Makes one column of the one that was just added and an inherited one of its name.
+  private mutating func mergeLastColumn(hasDefault: Bool) throws(SQLError) {
+    ownColumnCount += 1
+    guard let own = columns.last, let place = columns.firstIndex(where: { $0.name == own.name && $0.isInherited })
+    else { return }
+    columns.removeLast()
+    columns[place] = try inherited.merged(
+      own, hasDefault: hasDefault, into: columns[place], isMoved: place + 1 != ownColumnCount)
+    let id = columns[place].id
+    for number in sequences.indices where sequences[number].column == own.id { sequences[number].column = id }
+    if let comment = comments.removeValue(forKey: .column(own.id)) { comments[.column(id)] = comment }
   }
 
   static func requireStorable(_ type: SQLType, in column: String, at location: Int?) throws(SQLError) {
@@ -510,6 +554,7 @@ extension ColumnSyntax {
 }
 
 extension ConstraintSyntax {
+  fileprivate var isDefault: Bool { if case .defaultValue = kind { true } else { false } }
   fileprivate var saysNull: Bool { if case .null = kind { true } else { false } }
 }
 

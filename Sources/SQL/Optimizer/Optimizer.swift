@@ -84,6 +84,7 @@ final class Optimizer {
     var plan = PhysicalChange(
       table: bound.table, command: bound.command, search: planned(bound.search), width: bound.width, clauses: [])
     plan.isJoined = bound.isJoined
+    plan.continuesBody = bound.continuesBody
     plan.conditions = bound.conditions
     plan.foundColumns = bound.foundColumns
     plan.fixedValues = bound.fixedValues

@@ -107,3 +107,15 @@ package enum JoinKind: Hashable, Sendable {
   /// Those of both sides.
   case full
 }
+
+extension JoinTree {
+  package func mappingLeaves(_ map: (JoinLeaf) -> JoinLeaf) -> JoinTree {
+    switch self {
+    case .leaf(let leaf): return .leaf(map(leaf))
+    case .join(var join):
+      join.left = join.left.mappingLeaves(map)
+      join.right = join.right.mappingLeaves(map)
+      return .join(join)
+    }
+  }
+}

@@ -134,6 +134,9 @@ package struct SetOperationPlan: Sendable {
   package var isAll: Bool
   package var branches: [SelectPlan]
   package var types: [SQLType]
+  /// Set for the union of a table and its descendants in a locking query. It has the columns of all these tables side by side, and a row
+  /// has values for one of them.
+  package var lockedTables: [TableDescriptor] = []
 
   package init(kind: SetOperationSyntax.Kind, isAll: Bool, branches: [SelectPlan], types: [SQLType]) {
     self.kind = kind

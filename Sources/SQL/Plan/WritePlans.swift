@@ -83,6 +83,8 @@ package struct ChangePlan<Query: QueryForm>: Sendable {
   /// The columns whose new values the search computes, as it can run their subqueries for many rows at a time.
   package var foundColumns: [Int] = []
   package var direct: DirectChange?
+  /// Set for a part of a statement that changes the rows of a child. It runs behind the statement's body, and adds to its result.
+  package var continuesBody = false
   /// Set by the optimizer: subqueries of the conditions that run once, before the search, by their places in the list. The
   /// expressions read their values from parameters.
   package var fixedValues: [(subquery: Int, parameter: Int)] = []

@@ -176,7 +176,7 @@ package struct RelationSyntax: Sendable {
   package var columnAliases: [String] = []
   /// Of one that is to be made.
   package var isUnlogged = false
-  /// `ONLY`: without the rows of its partitions.
+  /// `ONLY`: without the rows of its partitions or children.
   package var isOnly = false
   package var location: Int?
 

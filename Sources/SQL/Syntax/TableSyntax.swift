@@ -18,6 +18,8 @@ package struct CreateTableSyntax: Sendable {
   package var partitioning: PartitioningSyntax?
   /// `PARTITION OF …`.
   package var partitionOf: PartitionSyntax?
+  /// `INHERITS (…)`.
+  package var parents: [RelationSyntax] = []
 
   package init(
     relation: RelationSyntax, onCommit: CommitActionSyntax? = nil, columns: [ColumnSyntax],
@@ -108,6 +110,11 @@ package struct ConstraintSyntax: Sendable {
   package var tablespace: String?
 }
 
+extension ConstraintSyntax {
+  /// One without a name.
+  package init(_ kind: Kind) { self.init(name: nil, kind: kind, location: nil) }
+}
+
 package struct ForeignKeySyntax: Sendable {
   /// Empty for a column's own constraint.
   package var columns: [String]
@@ -181,6 +188,8 @@ package enum AlterationSyntax: Sendable {
   case tune(column: String?)
   /// `SPLIT INTO …`, or `SPLIT AT VALUES`, with its rows.
   case split(ShardingSyntax.Split, rows: [[ExpressionSyntax]])
+  case inherit(RelationSyntax)
+  case noInherit(RelationSyntax)
   case attachPartition(RelationSyntax, PartitionSyntax.Bound)
   case detachPartition(RelationSyntax, isConcurrent: Bool)
   /// `ALTER INDEX … ATTACH PARTITION`.

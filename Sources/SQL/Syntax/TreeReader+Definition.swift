@@ -273,6 +273,8 @@ extension TreeReader {
       return .alterConstraint(node.string("conname") ?? "", deferral(of: node))
     case "AT_ChangeOwner": return .changeOwner(role(command["newowner"]))
     case "AT_SetTableSpace": return .setTablespace(name)
+    case "AT_AddInherit": return .inherit(relation(definition))
+    case "AT_DropInherit": return .noInherit(relation(definition))
     case "AT_AttachPartition":
       guard let partition = definition?["PartitionCmd"] else { return nil }
       guard let bound = partition["bound"] else { return .attachIndex(relation(partition["name"])) }

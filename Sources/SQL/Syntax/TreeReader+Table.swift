@@ -3,9 +3,6 @@ import Values
 
 extension TreeReader {
   package mutating func createTable(_ body: ParseNode) throws(SQLError) -> CreateTableSyntax {
-    if let parents = body["inhRelations"], body["partbound"] == nil {
-      throw .unsupported("INHERITS", at: parents.location)
-    }
     if body["ofTypename"] != nil { throw .unsupported("CREATE TABLE … OF type") }
     if let method = body.string("accessMethod"), method != "heap" { throw .unsupported("the access method \(method)") }
     var create = CreateTableSyntax(
@@ -30,6 +27,8 @@ extension TreeReader {
     if let partitioning = body["partspec"] { create.partitioning = try self.partitioning(partitioning) }
     if let bound = body["partbound"], let parent = body.list("inhRelations").first {
       create.partitionOf = PartitionSyntax(table: relation(parent), bound: try partitionBound(bound))
+    } else {
+      create.parents = body.list("inhRelations").map { relation($0) }
     }
     return create
   }
@@ -108,8 +107,6 @@ extension TreeReader {
       constraint.globalOptions = globalOptions
       return constraint
     }
-    // No table inherits from another.
-    body["is_no_inherit"]?.skip()
     if !["CONSTR_IDENTITY", "CONSTR_EXCLUSION"].contains(body.string("contype") ?? "") {
       skipStorageOptions(body.list("options"))
     }

@@ -75,16 +75,20 @@ enum ConstraintCatalog {
     return all.map { listed -> Row in
       let key = listed.foreignKey
       let isCondition = listed.kind == .check || listed.kind == .notNull
-      let isInherited = isCondition || listed.parent != nil || key != nil && listed.table.partitioning != nil
+      let isInherited =
+        isCondition && listed.isInheritable || listed.parent != nil || key != nil && listed.table.partitioning != nil
+      let check = InheritedPart.check(listed.name)
+      let parentCount = listed.parent == nil ? input.catalog.parents(of: listed.table, passing: check).count : 1
+      let isLocal = listed.parent == nil && (parentCount == 0 || !listed.table.onlyInherits(check))
       let row: Row = [
         .oid(listed.oid), .text(listed.name), .oid(RelationCatalog.schemaOID(listed.table.schema, in: input.catalog)),
         .text(listed.kind.rawValue), .bool(listed.deferral.isDeferrable), .bool(listed.deferral == .initially),
         .bool(listed.isValidated), .oid(listed.table.id.rawValue), .oid(listed.index),
         .oid(key?.referencedTable.rawValue ?? 0), .text(key?.onUpdate.letter ?? " "),
         .text(key?.onDelete.letter ?? " "), .text(key.map { $0.isMatchFull ? "f" : "s" } ?? " "),
-        .bool(listed.parent == nil),
+        .bool(isLocal),
         numbers(listed.columns), numbers(key?.referencedColumns), listed.condition.map { .text($0) } ?? .null,
-        .oid(0), .int4(listed.parent == nil ? 0 : 1), .oid(isCondition ? 0 : listed.parent ?? 0),
+        .oid(0), .int4(Int32(parentCount)), .oid(isCondition ? 0 : listed.parent ?? 0),
         numbers(key?.columnsSetOnDelete), .bool(!isInherited),
       ]
       return row + operators(of: listed, in: input.catalog)

@@ -165,6 +165,7 @@ struct Dependencies {
   private mutating func addParts(of object: TableDescriptor) {
     let (table, oid) = (catalog.presented(object), object.id.rawValue)
     if let parent = catalog.parent(of: object) { add((.relation, oid), on: (.relation, parent.id.rawValue), "a") }
+    for parent in object.traits.parents { add((.relation, oid), on: parent) }
     for own in catalog.listedDefaults(of: object) {
       switch own.value {
       case .expression(let value, _), .generated(let value, _):

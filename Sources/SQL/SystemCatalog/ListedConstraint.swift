@@ -42,7 +42,8 @@ package struct ListedConstraint {
     switch kind {
     case .check:
       let condition = condition ?? ""
-      return "CHECK (\(isPretty ? condition.pretty : condition))" + (isValidated ? "" : " NOT VALID")
+      return "CHECK (\(isPretty ? condition.pretty : condition))" + (isInheritable ? "" : " NO INHERIT")
+        + (isValidated ? "" : " NOT VALID")
     case .notNull: return "NOT NULL \(names(columns, of: table))"
     case .primaryKey:
       let includes = table.index(named: name)?.includes ?? table.primaryKey.includes
@@ -82,15 +83,19 @@ extension CatalogSnapshot {
     return object.partition == nil ? listed : listed.map { placed($0, of: object) }
   }
 
-  /// The `NOT NULL` constraints of a table or a partition; dialect 15 has none. A partition has the names of those above it.
+  /// The `NOT NULL` constraints of a table or a partition; dialect 15 has none. A partition or a child has the names of those above it.
   package func listedNotNulls(of given: TableDescriptor, in dialect: Dialect) -> [ListedConstraint] {
     guard dialect >= .postgres18, let object = tables[given.id], object.isTable || object.partition != nil else {
       return []
     }
     let table = presented(object)
     let above = object.partition == nil ? [] : parent(of: object).map { listedNotNulls(of: $0, in: dialect) } ?? []
+    let ofParents = parents(of: object).flatMap { listedNotNulls(of: $0, in: dialect) }
     return table.notNullConstraints.map { own in
-      let inherited = above.first { $0.table.columns[$0.columns[0]].id == table.columns[own.position].id }
+      let column = table.columns[own.position]
+      let inherited =
+        above.first { $0.table.columns[$0.columns[0]].id == column.id }
+        ?? ofParents.first { column.isInherited && $0.table.columns[$0.columns[0]].name == column.name }
       return ListedConstraint(
         table: table, name: inherited?.name ?? own.name, kind: .notNull, columns: [own.position], parent: inherited?.oid
       )
@@ -142,6 +147,8 @@ extension ListedConstraint {
   package var isValidated: Bool {
     foreignKey?.isValidated ?? table.checks.first { $0.name == name }?.isValidated ?? true
   }
+  /// False for a check with `NO INHERIT`.
+  var isInheritable: Bool { table.checks.first { $0.name == name }?.isInheritable ?? true }
   package var deferral: ConstraintDeferral { foreignKey?.deferral ?? table.index(named: name)?.deferral ?? .never }
 }
 

@@ -11,8 +11,12 @@ enum PartitionCatalog {
     "pg_inherits", keys: ["inhrelid": .id, "inhparent": .target],
     ["inhrelid", "inhparent", "inhseqno", "inhdetachpending"]
   ) { input in
-    input.objects(.placed).flatMap { object -> [Row] in
-      guard let partition = object.partition else { return [] }
+    input.objects.flatMap { object -> [Row] in
+      guard let partition = object.partition else {
+        return object.traits.parents.enumerated().map { place, parent -> Row in
+          [.oid(object.id.rawValue), .oid(parent.rawValue), .int4(Int32(place + 1)), .bool(false)]
+        }
+      }
       var pairs: [(UInt32, UInt32)] = [(object.id.rawValue, (partition.parent ?? partition.table).rawValue)]
       pairs += input.catalog.listedIndexes(of: object).compactMap { index in index.parent.map { (index.oid, $0) } }
       return pairs.map { [.oid($0.0), .oid($0.1), .int4(1), .bool(false)] }

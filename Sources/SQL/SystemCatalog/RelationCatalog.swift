@@ -111,7 +111,8 @@ enum RelationCatalog {
               hasIndex: object.hasUserKey || !object.indexes.isEmpty, checkCount: object.checks.count,
               isView: object.isMaterializedView,
               hasForeignKeys: catalog.hasTriggers(object),
-              rowCount: catalog.statistics(of: object)?.rowCount ?? -1, hasPartitions: hasPartitions))
+              rowCount: catalog.statistics(of: object)?.rowCount ?? -1,
+              hasPartitions: hasPartitions || catalog.hasChildren(object.id)))
         addIndexes()
       case .view:
         rows.append(
@@ -208,10 +209,12 @@ enum RelationCatalog {
           // The modifier is the domain's.
           made[5] = .int4(-1)
         }
-        if object.partition != nil { made[13] = .bool(false) }
+        let parentCount =
+          object.partition == nil ? input.catalog.parents(of: object, passing: .column(column.name)).count : 1
+        if object.partition != nil || column.isInherited && parentCount > 0 { made[13] = .bool(false) }
         // A dropped column is there, without a type.
         if column.isHidden { made[2] = .oid(0) }
-        rows.append(made + [input.acl(object.access.columns[column.id]), .int4(object.partition == nil ? 0 : 1)])
+        rows.append(made + [input.acl(object.access.columns[column.id]), .int4(Int32(parentCount))])
         if let value = column.missingValue, !column.isHidden {
           rows[rows.count - 1].append(.array(ArrayValue([value], of: column.type.kind)))
         }

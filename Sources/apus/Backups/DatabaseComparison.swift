@@ -67,7 +67,7 @@ struct DatabaseComparison {
     SELECT 'options of ' || c.oid::regclass::text || ' ' || options FROM \(relations), concat_ws(' ',
       CASE WHEN relrowsecurity THEN 'ROW LEVEL SECURITY' END, CASE WHEN relforcerowsecurity THEN 'FORCED' END, reloptions::text,
       (SELECT 'TABLESPACE ' || quote_ident(spcname) FROM pg_tablespace WHERE oid = reltablespace),
-      'PARTITION BY ' || pg_get_partkeydef(c.oid), (SELECT 'OF ' || inhparent::regclass::text FROM pg_inherits WHERE inhrelid = c.oid),
+      'PARTITION BY ' || pg_get_partkeydef(c.oid), (SELECT 'OF ' || string_agg(inhparent::regclass::text, ', ' ORDER BY inhseqno) FROM pg_inherits WHERE inhrelid = c.oid),
       (SELECT concat_ws(' ', format_type(seqtypid, NULL), 'START', seqstart, 'INCREMENT', seqincrement, 'FROM', seqmin, 'TO', seqmax,
         CASE WHEN seqcycle THEN 'CYCLE' END) FROM pg_sequence WHERE seqrelid = c.oid)) options
     WHERE \(isOwn) AND options <> ''
@@ -121,7 +121,8 @@ struct DatabaseComparison {
       let key = shared.filter { $0[2] == "t" }
       let (all, keyed) = (shared.compactMap { $0[1] }, (key.isEmpty ? shared : key).compactMap { $0[1] })
       let query = """
-        SELECT ROW(\(keyed.joined(separator: ", ")))::text COLLATE "C", ROW(\(all.joined(separator: ", ")))::text FROM \(table) ORDER BY 1
+        SELECT ROW(\(keyed.joined(separator: ", ")))::text COLLATE "C", ROW(\(all.joined(separator: ", ")))::text
+        FROM \(try old.ownRows(of: table)) ORDER BY 1
         """
       if try compareRows(of: table, query) { differs = true }
     }

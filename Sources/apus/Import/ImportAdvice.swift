@@ -15,10 +15,6 @@ enum ImportAdvice {
       "Apus has no NOT NULL that is NOT VALID. Validate it, or use CHECK (… IS NOT NULL) NOT VALID."
     ),
     (#"NOT NULL (\S+ )?NO INHERIT"#, "Apus has no NOT NULL with NO INHERIT. Use a plain NOT NULL."),
-    (
-      #"\nINHERITS \("#,
-      "Apus has no inheritance. Use partitions, or ALTER TABLE … NO INHERIT and a view with UNION ALL."
-    ),
     (#"^CREATE TABLE \S+ OF "#, "Apus has no typed tables. Run ALTER TABLE … NOT OF."),
     (
       "pg_c_utf8|provider = builtin",

@@ -183,4 +183,10 @@ extension PostgresConnection {
   }
 
   func has(relation name: String) throws(PostgresError) -> Bool { try value("SELECT to_regclass($1)", name) != nil }
+
+  /// Names a table with the rows of its partitions, and without those of its children.
+  func ownRows(of name: String) throws(PostgresError) -> String {
+    try value("SELECT 1 FROM pg_class WHERE oid = to_regclass($1) AND relkind = 'r'", name) == nil
+      ? name : "ONLY " + name
+  }
 }

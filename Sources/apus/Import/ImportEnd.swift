@@ -110,7 +110,7 @@ final class ImportEnd {
   {
     let query = "SELECT \(sums) FROM \(isOnly ? "ONLY " : "")\(name)"
     try source.server.send(query)
-    let ours = try apus.readTables("SELECT \(sums) FROM \(name)")[0]
+    let ours = try apus.readTables("SELECT \(sums) FROM \(try apus.ownRows(of: name))")[0]
     let theirs = try source.server.lastResult(nil).rows[0]
     if isReadAgain { unfollowed[query] = theirs }
     if ours == theirs { return [] }
@@ -122,7 +122,8 @@ final class ImportEnd {
     say("Copying \(table.name).")
     let names = try source.columns(of: table.name, where: "attgenerated = ''")
     let columns = names.isEmpty ? "" : "(\(names.joined(separator: ", ")))"
-    try apus.execute("BEGIN; SET LOCAL session_replication_role = replica; DELETE FROM \(table.name)")
+    try apus.execute(
+      "BEGIN; SET LOCAL session_replication_role = replica; DELETE FROM \(try apus.ownRows(of: table.name))")
     try source.server.execute("COPY \(table.name) \(columns) TO STDOUT")
     try apus.execute("COPY \(table.name) \(columns) FROM STDIN")
     while true {

@@ -122,7 +122,7 @@ struct ImportTrial {
         if mustHaveThem { findings.refuse("table \(table.name)", "It does not exist in Apus. Create it first.") }
       } else if !mustHaveThem {
         taken.append(table.name)
-      } else if try !apus.readTables("SELECT 1 FROM \(table.name) LIMIT 1").isEmpty {
+      } else if try !apus.readTables("SELECT 1 FROM \(try apus.ownRows(of: table.name)) LIMIT 1").isEmpty {
         taken.append(table.name)
       }
     }

@@ -125,7 +125,8 @@ struct RunningImport {
     try alter("REFRESH PUBLICATION")
     for name in stale {
       say("\(name) was made anew at the source, or its replica identity has changed. Its rows are copied again.")
-      try apus.execute("BEGIN; SET LOCAL session_replication_role = replica; DELETE FROM \(name); COMMIT")
+      try apus.execute(
+        "BEGIN; SET LOCAL session_replication_role = replica; DELETE FROM \(try apus.ownRows(of: name)); COMMIT")
     }
   }
 

@@ -57,7 +57,7 @@ extension Sample {
       "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
       "table that sets some columns of a key": withColumnsSetOnDelete, "table with an enabled key": withEnabledKey,
       "table with storages of partitions": withPartitionStorages, "regional table": regional,
-      "partition of a regional table": object(.partition(region)),
+      "partition of a regional table": object(.partition(region)), "table with parents": child,
       "text search configuration": auxiliary(.configuration([.word: [TableID(16_501), TableID(3765)]])),
       "text search dictionary": auxiliary(.dictionary(dictionary, options: [("language", "english")])),
       "operator": auxiliary(.operator(plus)), "cast": auxiliary(.cast(cast)), "range type": object(.range(range)),
@@ -163,6 +163,18 @@ extension Sample {
   private static var colocated: TableDescriptor {
     var table = Example.table([.int4, .int8])
     (table.keyLayout.distributionColumn, table.keyLayout.colocation) = (0, Colocation(number: 16_384, defaultCount: 3))
+    return table
+  }
+
+  private static var child: TableDescriptor {
+    var table = Example.table([.int4, .int8])
+    table.traits.parents = [TableID(16_402), TableID(16_400)]
+    table.columns[1].isInherited = true
+    table.checks = ["inherited", "own"].map {
+      CheckConstraint(name: $0, expression: Example.condition, sql: "CHECK (true)")
+    }
+    table.checks[0].isInherited = true
+    table.checks[1].isInheritable = false
     return table
   }
 

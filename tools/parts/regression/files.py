@@ -10,7 +10,7 @@ from .servers import ROOT
 
 NAMES = """
     aggregates alter_table arrays boolean case constraints copy2 create_index create_view date delete domain enum
-    float4 float8 foreign_key generated groupingsets horology identity insert insert_conflict int2 int4 int8
+    float4 float8 foreign_key generated groupingsets horology identity inherit insert insert_conflict int2 int4 int8
     interval join json jsonb jsonb_jsonpath limit matview merge numeric partition_join partition_prune plpgsql
     portals prepare privileges rangetypes regex returning rowsecurity rowtypes select select_distinct
     select_distinct_on select_having select_implicit select_into sequence strings subselect text time timestamp

@@ -117,7 +117,7 @@ final class Applier {
 
   private func truncate(_ ids: [UInt32], _ restartsIdentity: Bool, at commit: StreamPosition) async throws(SQLError) {
     var names: [String] = []
-    for id in ids { if let table = try table(id, at: commit) { names.append(table.name) } }
+    for id in ids { if let table = try table(id, at: commit) { names.append(table.ownRows) } }
     if names.isEmpty { return }
     changeCount += 1
     try await flush()

@@ -52,8 +52,8 @@ struct RowStatements {
     case .insert where assigned.isEmpty: "INSERT INTO \(table.name) DEFAULT VALUES"
     case .insert: "\(insertion(into: assigned)) VALUES (\(assigned.indices.map { "$\($0 + 1)" }.commas))"
     case .update:
-      "UPDATE \(table.name) SET \(equalities(assigned) { "$\(key.count + $0 + 1)" }.commas) WHERE \(condition)"
-    case .delete: "DELETE FROM \(table.name) WHERE \(condition)"
+      "UPDATE \(table.ownRows) SET \(equalities(assigned) { "$\(key.count + $0 + 1)" }.commas) WHERE \(condition)"
+    case .delete: "DELETE FROM \(table.ownRows) WHERE \(condition)"
     }
   }
 
@@ -73,9 +73,9 @@ struct RowStatements {
       : (0..<count).map { row in equalities(key, prefix: "t.") { "$\(row * width + $0 + 1)" }.joined(separator: " AND ")
       }
       .joined(separator: " OR ")
-    if kind == .delete { return "DELETE FROM \(table.name) t WHERE \(keys)" }
+    if kind == .delete { return "DELETE FROM \(table.ownRows) t WHERE \(keys)" }
     return """
-      UPDATE \(table.name) t SET \(equalities(assigned) { "v.c\(key.count + $0)" }.commas) \
+      UPDATE \(table.ownRows) t SET \(equalities(assigned) { "v.c\(key.count + $0)" }.commas) \
       FROM (VALUES \(rows.map { "(\($0))" }.commas)) v (\(names)) \
       WHERE \(equalities(key, prefix: "t.") { "v.c\($0)" }.joined(separator: " AND ")) AND (\(keys))
       """
@@ -88,7 +88,7 @@ struct RowStatements {
     .boolean, .int2, .int4, .int8, .numeric, .text, .varchar, .uuid, .bytea, .date, .time, .timestamp, .timestampTZ,
   ]
 
-  private var addressedName: String { table.partition?.table.quoted ?? table.name }
+  private var addressedName: String { table.partition?.table.quoted ?? table.ownRows }
 
   /// Yields the address of one row that has these values.
   func search(for old: [Field]) -> Call {

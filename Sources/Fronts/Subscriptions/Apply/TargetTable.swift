@@ -23,9 +23,14 @@ struct TargetTable {
   /// For a partition, its id and its table: only that has row addresses.
   let partition: (id: TableID, table: TableName)?
 
+  private let isDivided: Bool
+
   var name: String { source.name.quoted }
+  /// For a statement that finds rows. The publisher sends the changes of each child by themselves.
+  var ownRows: String { isDivided ? name : "ONLY " + name }
 
   init(_ object: TableDescriptor, for source: SourceRelation, in catalog: CatalogSnapshot) throws(SQLError) {
+    isDivided = object.isDivided
     let whole = catalog.withPartitionTriggers(object.partition.flatMap { catalog.tables[$0.table] } ?? object)
     let columns = try Self.columns(of: object, named: source.columns.map(\.name), in: catalog)
     let shown = catalog.presented(object)

@@ -71,7 +71,7 @@ package struct Inventory: Sendable {
       \(rights("relowner", "relacl", "r")), \(flag("relrowsecurity", "'ROW LEVEL SECURITY'")), \(flag("relforcerowsecurity", "'FORCED'")),
       \(flag("relpersistence = 'u'", "'UNLOGGED'")), \(flag("relkind = 'r' AND relreplident <> 'd'", "'REPLICA IDENTITY ' || relreplident::text")),
       \(flag("relkind = 'p'", "'PARTITION BY ' || pg_get_partkeydef(o.oid)")),
-      (SELECT 'OF ' || min(inhparent::regclass::text) FROM pg_inherits WHERE inhrelid = o.oid), pg_get_expr(relpartbound, o.oid),
+      (SELECT 'OF ' || string_agg(inhparent::regclass::text, ', ' ORDER BY inhseqno) FROM pg_inherits WHERE inhrelid = o.oid), pg_get_expr(relpartbound, o.oid),
       \(flag("relkind = 'v'", sorted("reloptions"))), \(flag("relkind IN ('v', 'm')", "'AS' || pg_get_viewdef(o.oid)")), \(comment("pg_class"))
     FROM pg_class o WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND \(isOwnRelation)
     """,

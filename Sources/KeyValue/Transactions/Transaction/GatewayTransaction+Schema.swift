@@ -21,9 +21,10 @@ extension GatewayTransaction {
   @inline(never)
   private func ownView(of newest: CatalogSnapshot) -> CatalogSnapshot {
     let newer = newerIndexes(in: newest)
+    let children = newerChildren(in: newest)
     return state.withLock { state in
       let time = catalogTime(state, newest)
-      guard state.schema.isChanged || time != nil || !newer.isEmpty else { return newest }
+      guard state.schema.isChanged || time != nil || !newer.isEmpty || !children.isEmpty else { return newest }
       if let view = state.schema.view, view.version == newest.version { return view }
       // A statement relies on its own changes until its next request tells it that they are lost.
       if let view = state.schema.view, state.isActive, !state.schema.fenced.isEmpty, !hasChanges(in: newest) {
@@ -40,6 +41,8 @@ extension GatewayTransaction {
       }
       let avoided = newer + state.schema.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
       if !avoided.isEmpty { view = view.avoiding(avoided) }
+      // A definition has to reach all children.
+      if !children.isEmpty, !state.schema.isChanged { view = view.detaching(children) }
       state.schema.keep(view)
       return view
     }
@@ -49,6 +52,15 @@ extension GatewayTransaction {
     if followsNewestCatalog, !changesSchema { return false }
     let newest = gateway.catalog
     return state.withLock { $0.schema.isChanged || catalogTime($0, newest) != nil } || !newerIndexes(in: newest).isEmpty
+      || !newerChildren(in: newest).isEmpty
+  }
+
+  /// Those that were created after its snapshot. None where it has to be as if it ran when it commits: it gets 40001 for them.
+  private func newerChildren(in newest: CatalogSnapshot) -> [TableID] {
+    let isFixed = options.isolation == .repeatableRead || options.isReadOnly && options.isolation > .readCommitted
+    guard options.readTime != nil || isFixed && newest.version != firstCatalogVersion else { return [] }
+    let time = options.readTime ?? state.withLock { $0.snapshot.time }
+    return time.map { ChildTimes.children(of: newest, after: $0) } ?? []
   }
 
   /// Those that lack entries at the time of its snapshot.

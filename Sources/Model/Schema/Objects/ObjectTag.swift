@@ -20,6 +20,8 @@ package enum ObjectTag: Hashable, Sendable {
   case references(TableID)
   case sequence(of: TableID)
   case partition(of: TableID)
+  /// A table that inherits from that one.
+  case child(of: TableID)
   /// It has a part with this object id.
   case part(UInt32)
   case schema
@@ -68,6 +70,7 @@ extension TableDescriptor {
     for key in foreignKeys { tags.insert(.references(key.referencedTable)) }
     if let owner = sequenceOwner { tags.insert(.sequence(of: owner.table)) }
     if let partition { tags.insert(.partition(of: partition.table)) }
+    for parent in traits.parents { tags.insert(.child(of: parent)) }
     if partitioning != nil { tags.insert(.partitioned) }
     if auxiliary?.isOfReplication == false { tags.insert(.auxiliary) }
     if publication != nil { tags.insert(.publication) }
@@ -107,6 +110,7 @@ extension TableDescriptor {
     ids += (dependencies + traits.policies.flatMap(\.dependencies)).map(\.relation)
     ids += auxiliary?.needs ?? []
     ids += functionsOfDefaults
+    ids += traits.parents
     for key in foreignKeys { ids += [key.referencedTable, key.referencedPartition?.id].compactMap { $0 } }
 
     var types = columns.map(\.type) + (domain.map { [$0.type] } ?? [])

@@ -10,6 +10,8 @@ struct Candidate: Overload {
   struct Operand {
     var type: SQLType
     var domain: DeclaredType?
+    /// Of an argument that is a table's row: the row types of that table's ancestors.
+    var ancestors: [UInt32] = []
 
     fileprivate func isSame(as other: Operand) -> Bool {
       domain == other.domain
@@ -94,8 +96,9 @@ struct Candidate: Overload {
     if let first = exact.first { return exact.count == 1 ? .one(first) : .several }
     // `selectOverload` sees neither domains nor the fields of rows.
     let fitting = visible.filter { candidate in
-      zip(candidate.operands, arguments).allSatisfy {
-        $0.type.composite == nil || $1.type.composite ?? $0.type.composite == $0.type.composite
+      zip(candidate.operands, arguments).allSatisfy { parameter, argument in
+        guard let wanted = parameter.type.composite, let given = argument.type.composite else { return true }
+        return given == wanted || argument.ancestors.contains(wanted)
       }
     }
     let kinds = arguments.map(\.type.kind)

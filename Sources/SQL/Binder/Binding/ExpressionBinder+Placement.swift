@@ -32,6 +32,7 @@ extension ExpressionBinder {
   /// Whether the name may mean a system column of a table, a partition or a table of `pg_catalog` in this query's FROM.
   func hasStoredRelation(without column: String, _ names: [String]) -> Bool {
     entries(without: column, names).contains { scope in
+      if scope.parent != nil { return true }
       guard let oid = scope.columns.first?.tableOID else { return false }
       guard let object = context.catalog.tables[TableID(oid)] else { return systemTable(of: column, names) != nil }
       // The columns of a subquery name their tables too, but none of them is hidden.

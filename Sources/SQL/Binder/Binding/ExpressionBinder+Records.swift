@@ -141,7 +141,11 @@ extension ExpressionBinder {
       return .cast(row, to: type, isExplicit: castContext == .explicit)
     }
     // ROW has made its literals text.
-    let given = fields(of: row)?.map { _, value in
+    var own = fields(of: row)
+    if let names = context.inheritedFields(of: row.type, as: type), let all = own {
+      own = names.compactMap { name in all.first { $0.name == name } }
+    }
+    let given = own?.map { _, value in
       if case .constant(let literal, .text) = value { Expression.constant(literal, .unknown) } else { value }
     }
     let converted = try self.row(of: given ?? [], as: type, castContext, at: location)

@@ -57,7 +57,9 @@ struct FunctionChoice {
       let matters = candidates.count > 1 && candidates.contains { $0.operands[place].domain != nil }
       // To find the domain of a call binds that again.
       if matters, case .call = call.arguments[place] { try context.depth.rewind() }
-      return Candidate.Operand(type: type, domain: matters ? domain(call.arguments[place]) : nil)
+      var operand = Candidate.Operand(type: type, domain: matters ? domain(call.arguments[place]) : nil)
+      operand.ancestors = context.ancestors(ofRowType: type)
+      return operand
     }
     switch Candidate.select(among: candidates, for: arguments, casts: context.implicitCasts) {
     case .one(let chosen): return chosen

@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Plan
 import Schema
 import Syntax
@@ -28,6 +29,8 @@ package struct Scope: Sendable {
   var storedPositions: [Int?]?
   /// Of a table that a statement writes through a partition: the positions of the columns in that partition's own order.
   var partitionOrder: [Int]?
+  /// Set where it stands for a table and its descendants.
+  var parent: TableID?
   /// Of the scope that holds a function's arguments.
   var argumentCount: Int?
 
@@ -114,7 +117,8 @@ package struct Scopes: Sendable {
       if let scope = list.first(where: isMeant) { return .own(scope.value(at: 0), scope.columns[0]) }
       if let scope = outer.joined().first(where: isMeant) { return .outer(scope.columns[0]) }
     }
-    if Self.systemColumns.contains(name),
+    if Self.systemColumns.contains(name)
+      || name == "xmin" && outer.reduce(list, +).contains(where: { $0.parent != nil }),
       outer.reduce(list, +).contains(where: { $0.columns.first?.tableOID ?? 0 != 0 })
     {
       throw SQLError.unsupported(

@@ -145,9 +145,13 @@ extension StatementBinder {
           .objectNotInPrerequisiteState, "materialized view \"\(table.name)\" has not been populated",
           hint: "Use the REFRESH MATERIALIZED VIEW command.")
       }
+      if isTarget, let member = written.member { return try entry(of: member, named: relation) }
       var scope = try Scope(table: context.withDomains(table), alias: relation.alias, at: nil)
       scope = isTarget ? context.authorized(target: scope) : context.authorized(reading: scope, of: table)
       scope = try context.entry(scope, for: relation, table.id)
+      if !isTarget, let family = TableFamily(table, named: relation, in: context) {
+        return try entry(of: family, scope, named: relation)
+      }
       return (try visibleRows(.table(table), of: table, named: relation, isTarget: isTarget), scope)
     case .query(let view, let definition):
       lockedEntries.isNextLocked = lockedEntries.contains(relation.alias ?? view.name)

@@ -74,11 +74,13 @@ extension StatementBinder {
     for leaf in tree.leaves where names.isEmpty || names.contains(leaf.name) {
       if let table = leaf.source.lockableTable {
         try requireLockable(table)
-        if tree.isNullable(leaf.offset) {
-          throw SQLError(
-            .featureNotSupported, "\(clause.strength.clause) cannot be applied to the nullable side of an outer join")
-        }
+        if tree.isNullable(leaf.offset) { throw Self.nullableSide(clause) }
         plan.lockAtGateway(table, at: leaf.range.upperBound - table.columns.count, locking)
+        continue
+      }
+      if case let tables = leaf.source.lockedTables, !tables.isEmpty {
+        if tree.isNullable(leaf.offset) { throw Self.nullableSide(clause) }
+        try lock(&plan, tables, before: leaf.range.upperBound, locking)
         continue
       }
       switch leaf.source {
@@ -94,7 +96,27 @@ extension StatementBinder {
     }
   }
 
+  private static func nullableSide(_ clause: LockingSyntax) -> SQLError {
+    SQLError(.featureNotSupported, "\(clause.strength.clause) cannot be applied to the nullable side of an outer join")
+  }
+
+  /// Locks the rows of a parent and its descendants.
+  /// - Parameter end: where their columns end in the source's row.
+  private func lock(_ plan: inout SelectPlan, _ tables: [TableDescriptor], before end: Int, _ locking: RowLocking)
+    throws(SQLError)
+  {
+    var offset = tables.reduce(end) { $0 - $1.columns.count }
+    for table in tables {
+      try requireLockable(table)
+      plan.lockAtGateway(table, at: offset, locking)
+      offset += table.columns.count
+    }
+  }
+
   private func lock(_ plan: inout SelectPlan, _ locking: RowLocking) throws(SQLError) {
+    if case let tables = plan.source.lockedTables, !tables.isEmpty, case .plain = plan.shape {
+      return try lock(&plan, tables, before: plan.source.types.count, locking)
+    }
     switch plan.source {
     case .table:
       if let table = plan.source.table.flatMap({ context.catalog.tables[$0] }) { try requireLockable(table) }
@@ -200,7 +222,7 @@ extension SelectPlan {
   }
 
   /// Whether each of its rows is one of its source.
-  private var keepsRows: Bool {
+  var keepsRows: Bool {
     if case .plain = shape { !isDistinct && distinctOn.isEmpty && windows.isEmpty && sets.isEmpty } else { false }
   }
 }

@@ -18,6 +18,9 @@ extension StatementBinder {
         .featureNotSupported, "cannot execute MERGE on relation \"\(object.name)\"",
         detail: "This operation is not supported for views.")
     }
+    if let object, !context.descendants(of: object, named: syntax.relation).isEmpty {
+      throw .unsupported("MERGE into a table with children", hint: "Use ONLY, or UPDATE and INSERT.")
+    }
     for action in syntax.clauses.compactMap(\.action) { context.authorize(change: action) }
     context.roles.target = object?.id
     (written, context.roles.change) = (WrittenRelation(), nil)

@@ -130,9 +130,9 @@ extension StatementBinder {
         }
       }
       for scope in binder.scopes.list {
-        guard let (partition, key) = context.keyedPartition(scope) else { continue }
+        guard let (table, key) = context.keyedPartition(scope) ?? context.keyedParent(scope) else { continue }
         if grouping.addDependentKeys(at: scope.offset, primaryKey: key, types: scope.columns.map(\.type)) {
-          context.names?.note(groupedByKey: partition)
+          context.names?.note(groupedByKey: table)
         }
       }
       try grouping.checkAllGrouped()

@@ -20,7 +20,7 @@ extension StatementBinder {
     _ relation: RelationSyntax, _ others: [FromSyntax], _ items: [TargetSyntax]?, _ filter: ExpressionSyntax?,
     _ returned: [TargetSyntax]
   ) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
-    let table = try self.table(relation)
+    let table = if let member = written.member { member.table } else { try self.table(relation) }
     var relation = relation
     // A table of WITH does not hide the target.
     if !table.isStored, relation.schema == nil, relation.name == table.name, context.commonTables[table.name] != nil {
@@ -38,7 +38,7 @@ extension StatementBinder {
     var binder = self.binder(scopes, clause: "UPDATE")
     binder.rowsAreMany = true
     var assignments: [Assignment]?
-    if let items { assignments = try bindAssignments(items, table, &binder) }
+    if let items { assignments = try bindAssignments(items, written.member?.assigned ?? table, &binder) }
     binder.clause = "WHERE"
     var condition: Expression?
     if let filter, locked == nil { condition = try binder.bindCondition(filter) }
@@ -64,7 +64,7 @@ extension StatementBinder {
     if context.optimizes { plan.foundColumns = plan.columnsWithBatchedSubqueries }
     plan.chooseOutput(of: source.types)
 
-    if others.isEmpty, table.isStored, !all.contains(where: { $0.isCorrelated }) {
+    if others.isEmpty, table.isStored, written.member == nil, !all.contains(where: { $0.isCorrelated }) {
       let filter = Self.restricted(condition, by: layers, all)
       plan.direct = direct(DirectChange(rows: .keys(.whole), filter: filter, assignments: assignments), plan)
     }

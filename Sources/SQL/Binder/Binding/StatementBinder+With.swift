@@ -44,7 +44,7 @@ extension StatementBinder {
       name: syntax.name, columns: scope.columns, rows: .change(body), isMaterialized: true)
     changes.append(table)
     if let changed = body.changedTable { context.changedTables.insert(changed.id) }
-    return table
+    return addChildChanges(to: table)
   }
 
   static func differentWidths(_ name: String) -> SQLError {

@@ -18,6 +18,8 @@ package struct StatementBinder {
   package var subqueries: [BoundSubquery]?
   /// The tables of WITH that change data, in their order.
   package var changes: [CommonTable] = []
+  /// The further parts of the UPDATE or DELETE that was just bound, where its table has children.
+  var childChanges: [BoundChange] = []
   /// The binder chooses no key or index for the next query, which is in a view, in FROM, in WITH or in an expression. The planner
   /// Whether the query that is being bound has `FOR UPDATE` or its like.
   var locksRows = false
@@ -92,6 +94,7 @@ package struct StatementBinder {
       return try finished(.select(plan), columns: plan.columns)
     case .insert, .update, .delete:
       let (body, columns) = try bindChange(syntax)
+      addChildChangesToBody()
       return try finished(body, columns: columns)
     case .merge(let merge):
       let plan = try bindMerge(merge)
@@ -145,6 +148,7 @@ package struct StatementBinder {
       if let with = update.with { try bindWith(with) }
       context.authorize(change: syntax)
       if case .update(let lowered) = try beginWrite(syntax) { update = lowered }
+      if let family = family(writtenAs: update.relation) { return try bindChange(syntax, of: family) }
       updatedPartition = try partition(writtenAs: &update.relation)
       update.filter = try located(update.filter, in: update.relation)
       if let updatedPartition, written.partition == nil {
@@ -157,6 +161,7 @@ package struct StatementBinder {
       if let with = delete.with { try bindWith(with) }
       context.authorize(change: syntax)
       if case .delete(let lowered) = try beginWrite(syntax) { delete = lowered }
+      if let family = family(writtenAs: delete.relation) { return try bindChange(syntax, of: family) }
       let partition = try partition(writtenAs: &delete.relation)
       delete.filter = try located(delete.filter, in: delete.relation)
       if let partition, written.partition == nil {

@@ -12,6 +12,8 @@ package struct WrittenView {
   var view: TableDescriptor
   /// The table, partition or view that its query reads.
   var source: TableDescriptor
+  /// How its query names that.
+  var relation: RelationSyntax
   /// In which its query is bound.
   var context: BindingContext
   var filter: StoredCondition?
@@ -82,8 +84,12 @@ package struct WrittenView {
 
 extension StatementBinder {
   /// Notes how a change comes to its table. If it names a view, its targets become columns of the table.
-  mutating func beginWrite(_ change: StatementSyntax) throws(SQLError) -> StatementSyntax {
+  /// - Parameter member: the table that takes the place of its parent.
+  mutating func beginWrite(_ change: StatementSyntax, of member: WrittenMember? = nil) throws(SQLError)
+    -> StatementSyntax
+  {
     written = WrittenRelation(change, context)
+    written.member = member
     context.roles.change = written.change
     switch change {
     case .insert(var insert):
@@ -143,12 +149,14 @@ extension StatementBinder {
     (shape.id, shape.schema, shape.name) = (source.id, source.schema, source.name)
     var scope = try Scope(table: shape, alias: relation.alias, at: nil)
     if let next = below.first { scope.columns = next.columns }
-    let scopes = Scopes([try inner.entry(inner.authorized(reading: scope, of: source), for: relation, source.id)])
+    scope = try inner.entry(inner.authorized(reading: scope, of: source), for: relation, source.id)
+    if below.isEmpty, let member = written.member { scope = member.scope(scope) }
+    let scopes = Scopes([scope])
 
     var binder = ExpressionBinder(context: inner, scopes: scopes, parameters: parameters)
     binder.clause = "a column of a view that is written to"
     binder.rowsAreMany = true
-    var own = WrittenView(view: view, source: source, context: inner, columns: [], sourceNames: [])
+    var own = WrittenView(view: view, source: source, relation: relation, context: inner, columns: [], sourceNames: [])
     let items = try StatementBinder(context: inner, parameters: parameters).expandStars(query.items, scopes)
     for (column, item) in zip(view.columns, items) {
       let needsSubquery = item.value.hasSubquery || scopes.column(of: item.value)?.needsSubquery == true
@@ -166,7 +174,9 @@ extension StatementBinder {
     return [own] + below
   }
 
-  var tableBelowViews: TableDescriptor? { written.views.last.map { context.catalog.shape(of: $0.source) } }
+  var tableBelowViews: TableDescriptor? {
+    written.views.last.map { written.member?.table ?? context.catalog.shape(of: $0.source) }
+  }
 
   /// The columns of the view that the statement names, behind those of the table, which it cannot name.
   func scopeOfWrittenView(_ relation: RelationSyntax) -> Scope? {

@@ -31,6 +31,15 @@ struct MemberBuilder {
         throw SQLError(.duplicateObject, "conflicting or redundant \(what) for table \"\(table.name)\"")
       }
     }
+    // A child that the statement also names keeps its own columns and condition.
+    for entry in syntax.tables {
+      for child in context.descendants(of: try table(entry.relation), named: entry.relation)
+      where !all.contains(where: { $0.object == child.id }) {
+        guard child.isPublishable else { throw Self.unpublishable(child.name, child) }
+        if case .drop = syntax.action {} else { try rights.requireOwnership(of: child) }
+        all.append(try member(entry, of: child))
+      }
+    }
     for name in syntax.schemas {
       let id = try schema(name).id
       if !all.contains(where: { $0.object == id }) { all.append(PublicationMember(of: publication, id)) }
@@ -44,8 +53,12 @@ struct MemberBuilder {
     if let object, object.isPublishable { return object }
     // Says what is wrong with a name that leads nowhere.
     if object == nil { _ = try context.relation(relation) }
-    throw SQLError(
-      .invalidParameterValue, "cannot add relation \"\(relation.name)\" to publication",
+    throw Self.unpublishable(relation.name, object)
+  }
+
+  private static func unpublishable(_ name: String, _ object: TableDescriptor?) -> SQLError {
+    SQLError(
+      .invalidParameterValue, "cannot add relation \"\(name)\" to publication",
       detail:
         "This operation is not supported for \(object.map { $0.isTemporary ? "temporary table" : $0.kindName } ?? "system table")s."
     )

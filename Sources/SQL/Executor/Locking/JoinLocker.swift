@@ -34,7 +34,7 @@ final class JoinLocker: RowLocker {
       found = try compiled.inputs[0](Run(executor), executor.evaluation, Demand(expected: mayStopEarly ? count : nil))
     }
     return try await found?.nextRows()?.map { row throws(SQLError) in
-      LockCandidate(key: try key(of: plan.locks[0], in: compiled.source.map { row[$0] }), row: row)
+      LockCandidate(key: try key(of: plan.locks[0], in: compiled.source.map { row[$0] }) ?? [], row: row)
     }
   }
 
@@ -117,9 +117,10 @@ final class JoinLocker: RowLocker {
   private func lock(_ rows: [Pending], _ lock: JoinLock, mayWait: Bool) async throws(SQLError) -> [Pending] {
     let table = lock.table
     let keys = try rows.map { row throws(SQLError) in try key(of: lock, in: row.source) }
+    if keys.allSatisfy({ $0 == nil }) { return rows }
     let columns = table.types.enumerated().map { Expression.column($0.offset, $0.element) }
     let read = executor.tableRead(
-      table, .points(Set(keys).sorted(by: KeyRange.isLess)),
+      table, .points(Set(keys.compactMap { $0 }).sorted(by: KeyRange.isLess)),
       RowPipeline(filter: nil, output: .rows(projection: columns, limit: nil)), direction: nil)
     var locking = lock.locking
     if !mayWait { locking.policy = .noWait }
@@ -130,6 +131,7 @@ final class JoinLocker: RowLocker {
       newest[locked.key] = locked
     }
     return zip(rows, keys).compactMap { given, key in
+      guard let key else { return given }
       guard let locked = newest[key], locked.version != .own else { return nil }
       var row = given
       // A lock on the key alone minds no update that has kept the values.
@@ -142,7 +144,9 @@ final class JoinLocker: RowLocker {
     }
   }
 
-  private func key(of lock: JoinLock, in source: Row) throws(SQLError) -> [UInt8] {
-    try lock.table.documentKey(for: Array(source[lock.columns]))
+  /// Nil for a row that a parent has from another one of its tables (`SetOperationPlan.lockedTables`).
+  private func key(of lock: JoinLock, in source: Row) throws(SQLError) -> [UInt8]? {
+    if source[lock.offset + lock.table.keyPositions[0]].isNull { return nil }
+    return try lock.table.documentKey(for: Array(source[lock.columns]))
   }
 }

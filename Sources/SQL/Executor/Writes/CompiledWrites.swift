@@ -19,6 +19,8 @@ package final class CompiledWrites: Sendable {
       case .select, .explain, .utility, .routine: return nil
       }
     }
+
+    var continuesBody: Bool { if case .change(let change) = self { change.plan.continuesBody } else { false } }
   }
 
   /// Nil where only its tables of WITH change rows.

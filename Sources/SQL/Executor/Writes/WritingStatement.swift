@@ -106,7 +106,7 @@ package final class WritingStatement: @unchecked Sendable {
     defer { parts = [] }
     for (place, part) in compiled.parts.enumerated() {
       let table = plan.changes[place]
-      if let part { parts.append((table, try WrittenRows(part, named: table.name, executor))) }
+      if let part, !part.continuesBody { parts.append((table, try WrittenRows(part, named: table.name, executor))) }
     }
     if compiled.needsSnapshot { try await executor.transaction?.takeSnapshot() }
     for (place, part) in compiled.parts.enumerated() where part == nil {
@@ -117,6 +117,10 @@ package final class WritingStatement: @unchecked Sendable {
     if let part = compiled.body {
       let body = try executor.writeOperator(part, output: output)
       while try await body.advance() {}
+      for case let part? in compiled.parts where part.continuesBody {
+        let child = try executor.writeOperator(part, output: output)
+        while try await child.advance() {}
+      }
     } else if case .select(let query) = plan.body {
       let cursor = try await executor.open(query)
       while let rows = try await cursor.nextRows() { try await output.append(rows) }

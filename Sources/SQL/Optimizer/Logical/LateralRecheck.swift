@@ -218,15 +218,6 @@ extension JoinTree {
       + join.right.outerJoinsOfLeaves(within: both == .inner ? join.kind : both)
   }
 
-  func mappingLeaves(_ map: (JoinLeaf) -> JoinLeaf) -> JoinTree {
-    switch self {
-    case .leaf(let leaf): return .leaf(map(leaf))
-    case .join(var join):
-      join.left = join.left.mappingLeaves(map)
-      join.right = join.right.mappingLeaves(map)
-      return .join(join)
-    }
-  }
 }
 
 extension SelectPlan {

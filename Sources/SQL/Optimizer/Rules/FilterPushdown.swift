@@ -46,7 +46,10 @@ struct FilterPushdown: RewriteRule {
     switch relation.operation {
     case .scan(var scan):
       guard planning.context.optimizes, !conditions.isEmpty else { return relation.filtered(by: conditions) }
-      let added = conditions.filter { own in !scan.conditions.contains { $0.isSame(as: own) && !own.isVolatile } }
+      let companions = CheckExclusion(scan)?.companions(of: conditions) ?? []
+      let added = (conditions + companions).filter { own in
+        !scan.conditions.contains { $0.isSame(as: own) && !own.isVolatile }
+      }
       // The conditions that a loop adds are those of a join, which PostgreSQL tests behind the table's own.
       let order = ConditionOrder(planning)
       scan.conditions =
@@ -104,7 +107,8 @@ struct FilterPushdown: RewriteRule {
         (operation.kind == .union || treatsEqualsAlike) && !operation.branches.joined().contains(where: \.isVolatile)
       let inputs = zip(relation.inputs, operation.branches).map { input, branch in
         let values = Dictionary(uniqueKeysWithValues: zip(operation.columns.map(\.id), branch))
-        return push(passes ? conditions.map { $0.putting(columns: values) } : [], into: input, everywhere: everywhere)
+        let own = passes ? conditions.map { $0.putting(columns: values).withoutCoalescedNulls } : []
+        return push(own, into: input, everywhere: everywhere)
       }
       return relation.over(inputs).filtered(by: passes ? [] : conditions)
     case .lock(let plan, _):
@@ -250,5 +254,16 @@ extension Relation.Join {
     if conditions.contains(where: { $0.rejectsNulls(of: [id]) }) { return true }
     guard case .scan(let scan) = right.operation else { return false }
     return scan.table.keyPositions.contains(id - scan.firstID)
+  }
+}
+
+extension Expression {
+  /// With `a` for `COALESCE(NULL, a, NULL)`, so that it can choose keys.
+  fileprivate var withoutCoalescedNulls: Expression {
+    replacing { node in
+      guard case .coalesce(let operands, let type) = node else { return nil }
+      let values = operands.filter { if case .constant(.null, _) = $0 { false } else { true } }
+      return values.count == 1 && values[0].type == type ? values[0] : nil
+    }
   }
 }

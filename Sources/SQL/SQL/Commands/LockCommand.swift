@@ -87,7 +87,9 @@ extension CatalogSnapshot {
     lockedWith relation: TableDescriptor, isOnly: Bool, mode: Int, by user: Rights, reader: Rights? = nil
   ) throws(SQLError) -> [TableDescriptor] {
     try (reader ?? user).require(locking: relation, mode: mode)
-    guard case .view(let view) = relation.kind else { return [relation] + (isOnly ? [] : partitions(below: relation)) }
+    guard case .view(let view) = relation.kind else {
+      return [relation] + (isOnly ? [] : partitions(below: relation) + descendants(of: relation.id))
+    }
     let owner = relation.traits.isSecurityInvoker == true ? nil : user.of(relation.access.owner)
     var locked = [relation]
     for read in view.dependencies.compactMap({ tables[$0.relation] })

@@ -107,7 +107,10 @@ extension SQLSession {
       return try outputPlan(select, &binder)
     }
     var select = SelectSyntax()
-    select.from = [.relation(relation)]
+    var own = relation
+    // As in PostgreSQL, it leaves out the rows of children.
+    if let object = context.object(relation), context.catalog.hasChildren(object.id) { own.isOnly = true }
+    select.from = [.relation(own)]
     var names = copy.columns
     let source: TableDescriptor? =
       switch try binder.context.relation(relation) {

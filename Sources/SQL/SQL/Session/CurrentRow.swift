@@ -49,7 +49,7 @@ extension SQLSession {
   ) async throws(SQLError) -> (Execution, CurrentRow?) {
     let context = bindingContext()
     let table = { (relation: RelationSyntax) -> TableDescriptor? in
-      context.object(relation).flatMap { $0.isTable && !$0.isIndex ? $0 : nil }
+      context.object(relation).flatMap { $0.isTable && context.descendants(of: $0, named: relation).isEmpty ? $0 : nil }
     }
     if case .select(let query) = cursor.query, let (keyed, table) = query.yielding(keyOf: table),
       // A query with an aggregate has no rows of the table, and says so here.

@@ -112,7 +112,7 @@ extension ClusterTests {
     @Test(
       "with what Apus lacks are refused by name",
       arguments: [
-        ("CREATE TABLE heir () INHERITS (pg_class)", "INHERITS"),
+        ("CREATE TABLE heir () INHERITS (pg_class)", "inheriting from a system relation"),
         ("CREATE RULE r AS ON INSERT TO t DO NOTHING", "RULE"),
         ("CREATE FOREIGN TABLE t () SERVER s", "FOREIGN TABLE"), ("SELECT lo_create(1)", "lo_create"),
         ("CREATE TABLE t (x xml)", "xml"), ("CREATE TABLE t (x polygon)", "polygon"),

@@ -26,7 +26,7 @@ extension ClusterTests {
         "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",
         "partition_storage", "partition_errors", "reads_behind_changes", "partial_indexes",
         "disabled_partitions", "disabled_keys", "reindex", "stored_values",
-        "partition_writes", "catalog_in_rows", "replaced_functions", "call_forms",
+        "partition_writes", "catalog_in_rows", "replaced_functions", "call_forms", "inheritance", "inherited_access",
         "sequences", "constraints", "roles", "lookups", "reports", "rewritten_queries", "cached_plans",
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",

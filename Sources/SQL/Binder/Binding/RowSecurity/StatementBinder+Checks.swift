@@ -20,6 +20,8 @@ struct WrittenRelation {
   var partition: TableDescriptor?
   /// Whether the statement or its view names a partitioned table with `ONLY`.
   var hasNoRows = false
+  /// Set where the table has children.
+  var member: WrittenMember?
 
   private static let systemColumns = ["tableoid", "ctid", "xmin", "xmax"]
 
@@ -60,8 +62,9 @@ extension StatementBinder {
   /// The table's policies apply to the owner of the view that names it.
   private var contextOfTable: BindingContext { written.views.last?.context ?? context }
 
-  /// A statement that names a partition follows the policies of that, and not those of its table.
+  /// A statement that names a partition follows the policies of that, and not those of its table. One that names a parent follows the parent's.
   private func secured(_ table: TableDescriptor) -> TableDescriptor {
+    if let member = written.member { return member.parent }
     guard let object = writtenPartition else { return table }
     var own = table
     (own.id, own.schema, own.name) = (object.id, object.schema, object.name)
@@ -74,11 +77,14 @@ extension StatementBinder {
   {
     let table = secured(given)
     guard table.traits.hasRowSecurity else { return [] }
-    let own = try contextOfTable.rules(of: table, for: command, areNew: areNew)
-    guard written.readsRows, command != .select else { return own }
-    let ofReads = try contextOfTable.rules(of: table, for: .select)
-    if !ofReads.isEmpty { context.roles.targetReads.noteGuess(for: written.change) }
-    return own.adding(ofReads)
+    var rules = try contextOfTable.rules(of: table, for: command, areNew: areNew)
+    if written.readsRows, command != .select {
+      let ofReads = try contextOfTable.rules(of: table, for: .select)
+      if !ofReads.isEmpty { context.roles.targetReads.noteGuess(for: written.change) }
+      rules = rules.adding(ofReads)
+    }
+    guard let member = written.member else { return rules }
+    return rules.map { $0.mappingScopes(member.scope) }
   }
 
   /// What chooses the rows: the policies, then each view from the table up. Each sees only the rows that those before it leave.
