@@ -134,7 +134,9 @@ struct ExpiryPass {
       let isBusy = error.isConflict || error.state.code == "55P03" && !error.isRaised
       guard isBusy || error.isOfRow else { throw error }
       try await session.run("ROLLBACK")
-      if error.state == .foreignKeyViolation, target.refersToItself, !isRetry || rows.count == 1 {
+      if error.state == .foreignKeyViolation || error.cause == .stillReferenced, target.refersToItself,
+        !isRetry || rows.count == 1
+      {
         referenced += rows.map { (row: $0, error: error) }
         return 0
       }

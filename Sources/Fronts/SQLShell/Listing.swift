@@ -195,10 +195,11 @@ struct Listing {
   private static func databases(_ request: Request) throws(PostgresError) -> Listing {
     let sql = """
       SELECT datname AS "Name", pg_get_userbyid(datdba) AS "Owner", pg_encoding_to_char(encoding) AS "Encoding",
-        datcollate AS "Collate", datctype AS "Ctype", daticulocale AS "ICU Locale",
+        datcollate AS "Collate", datctype AS "Ctype",
+        coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale') AS "ICU Locale",
         CASE datlocprovider WHEN 'i' THEN 'icu' ELSE 'libc' END AS "Locale Provider", \(accessList("datacl"))
         \(request.isVerbose ? ", shobj_description(oid, 'pg_database') AS \"Description\"" : "")
-      FROM pg_catalog.pg_database WHERE \(try request.condition(name: "datname", partsMax: 1, isUsers: "true"))
+      FROM pg_catalog.pg_database d WHERE \(try request.condition(name: "datname", partsMax: 1, isUsers: "true"))
       ORDER BY 1
       """
     return Listing(title: "List of databases", sql: sql)

@@ -132,6 +132,8 @@ extension Definer {
     if leavesOutPartitions { try alteration.requireFitForOnly(table) }
     guard case .addConstraint(let constraint) = alteration else { return }
     switch constraint.kind {
+    case .foreignKey where !isOnly && constraint.skipsValidation && facts.dialect >= .postgres18:
+      throw .unsupported("a NOT VALID foreign key on a partitioned table", hint: "Leave out NOT VALID.")
     case .foreignKey(let key) where isOnly || constraint.skipsValidation:
       throw SQLError(
         .wrongObjectType,

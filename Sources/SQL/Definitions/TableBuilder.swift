@@ -130,7 +130,11 @@ struct TableBuilder {
 
   private mutating func copyColumns(_ like: TableLikeSyntax) throws(SQLError) {
     let source = try source(of: like)
-    let notNulls = context.catalog.listedNotNulls(of: source, in: context.dialect)
+    // What a partition has of its own is named after it. While it is detached, it has a passing name.
+    let isPartition = context.catalog.tables[source.id]?.partition != nil
+    let notNulls = context.catalog.listedNotNulls(of: source, in: context.dialect).filter {
+      !isPartition || $0.parent != nil
+    }
     for column in source.visibleColumns {
       if columns.contains(where: { $0.name == column.name && !$0.isInherited }) {
         throw SQLError(

@@ -66,7 +66,7 @@ extension CatalogNames {
     case "pg_input_is_valid": return .bool(try inputError(arguments, for: function) == nil)
     case "pg_input_error_info":
       let error = try inputError(arguments, for: function)
-      let texts = [error?.message, error?.detail, error?.hint, error?.state.code]
+      let texts = [error?.message, error?.detail, error?.hint, error?.state.code].map { $0.map(naming(message:)) }
       let fields = ["message", "detail", "hint", "sql_error_code"].map { RecordValue.Field(name: $0, type: .text) }
       return .record(RecordValue(texts.map(InformationSchema.text), fields: fields))
     case "pg_basetype":
@@ -160,6 +160,15 @@ extension CatalogNames {
   /// `to_regclass` and its kin: NULL where a name stands for no object, or for several.
   /// - Throws: for a text that is no name, for an unknown type among the arguments, and for a schema that the role may not use.
   private func found(_ arguments: [Datum], as type: TypeKind) throws(SQLError) -> Datum {
+    do { return try lookUp(arguments, as: type) } catch {
+      // From PostgreSQL 16 on, these are no errors either.
+      let lenient: [SQLState] = ["42602", "22P02", "42P02", "3F000", .undefinedObject]
+      guard facts.dialect >= .postgres18, lenient.contains(error.state) else { throw error }
+      return .null
+    }
+  }
+
+  private func lookUp(_ arguments: [Datum], as type: TypeKind) throws(SQLError) -> Datum {
     guard case .text(let text)? = arguments.first else { return .null }
     let absent: [SQLState] =
       switch type {

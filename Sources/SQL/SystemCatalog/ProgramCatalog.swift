@@ -235,6 +235,14 @@ enum ProgramCatalog {
         .text(String(row.character())),
       ]
     }.filter { !$0[1].isOfExtension && !$0[2].isOfExtension } + AuxiliaryCatalog.casts(in: input.catalog)
+      + (input.facts.dialect >= .postgres18 ? castsOf18 : [])
+  }
+
+  /// Between integers and `bytea`.
+  private static let castsOf18: [Row] = (UInt32(6_367)...6_372).compactMap { id -> Row? in
+    guard let function = FunctionCatalog.function(FunctionID(id)) else { return nil }
+    let types: Row = [.oid(function.argumentTypes[0].oid), .oid(function.returnType.oid)]
+    return [.oid(id + 4_000)] + types + [.oid(id), .text("e"), .text("f")]
   }
 
   static let aggregates = VirtualTable(

@@ -55,9 +55,7 @@ package enum ReplicationCatalog {
     let names = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts)
     return input.catalog.publications.flatMap { publication in
       targets(of: publication, in: input.catalog).map { use -> Row in
-        let columns = input.catalog.columns(of: use.target).visibleColumns.map(\.name).filter {
-          use.member?.columns?.contains($0) ?? true
-        }
+        let columns = columns(of: use, in: input.catalog, input.facts.dialect)
         return [
           .text(publication.plainName), .text(use.target.schema), .text(use.target.name),
           columns.isEmpty ? .null : .array(ArrayValue(columns.map(Datum.text), of: .name)),
@@ -67,12 +65,42 @@ package enum ReplicationCatalog {
     }
   }
 
-  /// The rows of `pg_get_publication_tables`.
-  package static func tables(ofPublication name: String, in catalog: CatalogSnapshot) throws(SQLError) -> [Row] {
+  /// Generated columns are never sent. PostgreSQL 15 lists them all the same.
+  private static func columns(of use: PublishedTable, in catalog: CatalogSnapshot, _ dialect: Dialect) -> [String] {
+    catalog.columns(of: use.target).visibleColumns.filter { dialect < .postgres18 || !$0.isGenerated }.map(\.name)
+      .filter { use.member?.columns?.contains($0) ?? true }
+  }
+
+  private static func publication(named name: String, in catalog: CatalogSnapshot) throws(SQLError) -> TableDescriptor {
     guard let publication = catalog.publication(named: name) else {
       throw SQLError(.undefinedObject, "publication \"\(name)\" does not exist")
     }
-    return targets(of: publication, in: catalog).map { use in
+    return publication
+  }
+
+  /// The rows of `pg_get_publication_tables` in dialect 18. A partition is left out if a table above it is among them.
+  package static func tables(ofPublications names: [String], in catalog: CatalogSnapshot) throws(SQLError) -> [Row] {
+    var all: [(publication: TableID, use: PublishedTable)] = []
+    for name in names {
+      let publication = try publication(named: name, in: catalog)
+      all += targets(of: publication, in: catalog).map { (publication.id, $0) }
+    }
+    let ids = Set(all.map(\.use.target.id))
+    let topmost = all.filter { _, use in
+      !sequence(first: use.target, next: catalog.parent(of:)).dropFirst().contains { ids.contains($0.id) }
+    }
+    return topmost.map { publication, use -> Row in
+      [
+        .oid(publication.rawValue), .oid(use.target.id.rawValue),
+        numbers(of: columns(of: use, in: catalog, .postgres18), in: use.target, catalog),
+        use.filter.map(Datum.text) ?? .null,
+      ]
+    }
+  }
+
+  /// The same in dialect 15.
+  package static func tables(ofPublication name: String, in catalog: CatalogSnapshot) throws(SQLError) -> [Row] {
+    targets(of: try publication(named: name, in: catalog), in: catalog).map { use in
       [
         .oid(use.target.id.rawValue), numbers(of: use.member?.columns, in: use.target, catalog),
         use.filter.map(Datum.text) ?? .null,

@@ -119,7 +119,7 @@ struct SourceInspection {
     findings.note(
       try server.values(
         "SELECT DISTINCT conname FROM pg_constraint WHERE contype = 'n' AND conname !~ '_not_null[0-9]*$' ORDER BY 1"),
-      "These NOT NULL constraints hold in Apus, but lose their names. Migrations have to use DROP NOT NULL")
+      "These NOT NULL constraints hold in Apus, but keep their names only on the tables of a database of dialect 18")
     let checks = """
       SELECT format('%I on %s', conname, conrelid::regclass), conrelid::regclass::text, format('NOT (%s)', pg_get_expr(conbin, conrelid))
       FROM pg_constraint WHERE contype = 'c' AND NOT convalidated AND conrelid IN (\(Self.tables)) \(source.release >= 18 ? "AND conenforced" : "")

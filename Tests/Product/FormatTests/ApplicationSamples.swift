@@ -51,6 +51,7 @@ extension Sample {
       "composite type": composite, "collation": object(.collation(collation)),
       "extension": object(.installedExtension("hstore")), "partition with an order": object(.partition(ordered)),
       "table with a trigger": withTrigger, "table with a policy": withPolicy(view),
+      "table with a named NOT NULL": withNamedNotNull,
       "table with rows that expire": withExpiry(view),
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
       "table in a colocation group": colocated, "table with places of parts": withPartPlaces,
@@ -194,6 +195,13 @@ extension Sample {
     var partition = Partition(table: TableID(88), number: 1, bound: .others, condition: nil)
     partition.isRegion = true
     return partition
+  }
+
+  private static var withNamedNotNull: TableDescriptor {
+    var table = Example.table([.int4])
+    table.columns[0].isNotNull = true
+    table.columns[0].notNullName = "filled"
+    return table
   }
 
   private static var withPartPlaces: TableDescriptor {

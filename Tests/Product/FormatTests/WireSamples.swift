@@ -330,7 +330,11 @@ extension Sample {
 
   static func pipelines() throws -> [Sample] {
     let session = SessionContext(statementTime: 5, transactionTime: 4, settings: .standard)
+    var later = FormatSettings.standard
+    later.dialect = .postgres18
+    let of18 = SessionContext(statementTime: 5, transactionTime: 4, settings: later)
     let outputs: KeyValuePairs<String, RowPipeline.Output> = [
+      "rows in dialect 18": .rows(projection: [.inSession(of18, Example.number)], limit: 10),
       "rows": .rows(projection: [.inSession(session, Example.number)], limit: 10),
       "top": .top(
         projection: [Example.number], keys: [SortKey(column: 0, descending: true, nullsFirst: false)], limit: 5),

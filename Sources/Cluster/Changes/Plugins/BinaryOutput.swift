@@ -18,7 +18,7 @@ struct BinaryOutput: OutputPlugin {
   /// Every PostgreSQL has the same types below this id.
   private static let firstOwnType: UInt32 = 10_000
 
-  init(_ options: [PluginOption], encoding: ClientEncoding) throws(SQLError) {
+  init(_ options: [PluginOption], encoding: ClientEncoding, in dialect: Dialect) throws(SQLError) {
     guard Set(options.map(\.name)).count == options.count else {
       throw SQLError(.syntaxError, "conflicting or redundant options")
     }
@@ -34,14 +34,18 @@ struct BinaryOutput: OutputPlugin {
       case "binary": sendsBinaryValues = try option.isOn()
       case "messages": if try option.isOn() { wantsMessage = { _ in true } }
       // They allow kinds of messages that there is never a reason to send.
+      case "streaming" where dialect >= .postgres18 && option.value == "parallel": break
       case "streaming", "two_phase": _ = try option.isOn()
+      case "origin" where dialect >= .postgres18:
+        guard option.value == "any" else { throw .unsupported("another origin than any") }
       default: throw SQLError(.invalidParameterValue, "unrecognized pgoutput option: \(option.name)")
       }
     }
-    guard (1...3).contains(version) else {
+    let versionMax = dialect >= .postgres18 ? 4 : 3
+    guard (1...versionMax).contains(version) else {
       throw SQLError(
         .featureNotSupported,
-        "client sent proto_version=\(version) but we only support protocol \(version < 1 ? "1 or higher" : "3 or lower")"
+        "client sent proto_version=\(version) but we only support protocol \(version < 1 ? "1 or higher" : "\(versionMax) or lower")"
       )
     }
     guard !names.isEmpty else { throw SQLError(.invalidParameterValue, "publication_names parameter missing") }

@@ -30,7 +30,7 @@ enum OutputPlugins {
     if name == "wal2json" { return try JSONOutput(options, zone: settings.format.timeZone) }
     return name == "test_decoding"
       ? try TextOutput(options, zone: settings.format.timeZone)
-      : try BinaryOutput(options, encoding: settings.clientEncoding)
+      : try BinaryOutput(options, encoding: settings.clientEncoding, in: settings.dialect)
   }
 }
 

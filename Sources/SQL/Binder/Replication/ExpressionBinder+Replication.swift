@@ -10,7 +10,7 @@ extension ExpressionBinder {
   mutating func replicationCall(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
     guard let known = call.name.last.flatMap(ReplicationFunction.init(rawValue:)) else { return nil }
     if known.parameterNames.isEmpty && subqueries == nil { return nil }
-    let overloads = FunctionCatalog.functions(named: known.rawValue).map { builtIn in
+    let overloads = FunctionCatalog.functions(named: known.rawValue, in: context.dialect).map { builtIn in
       var declared = zip(known.parameterNames, builtIn.argumentTypes).map {
         FunctionDescriptor.Parameter(name: $0, type: SQLType($1))
       }
@@ -21,7 +21,7 @@ extension ExpressionBinder {
         name: builtIn.name, parameters: declared, result: SQLType(builtIn.returnType), returnsSet: builtIn.returnsSet,
         columns: builtIn.outputs.map { FunctionDescriptor.Parameter(name: $0.name, type: SQLType($0.type)) }, body: "",
         isStrict: !known.readsChanges, volatility: builtIn.volatility)
-      (function.isVariadic, function.traits.language) = (known.readsChanges, .plpgsql)
+      (function.isVariadic, function.traits.language) = (builtIn.variadicType != nil, .plpgsql)
       return TableDescriptor(
         .function(function), id: TableID(builtIn.id.rawValue), schema: "pg_catalog", name: builtIn.name)
     }

@@ -18,6 +18,28 @@ struct QueryWriter {
     return inner.with(query.with, indent) + inner.body(query, indent: indent)
   }
 
+  /// The query of a view in dialect 18. Where it reads one relation, its own clauses name the columns without that.
+  func text(ofView query: SelectSyntax) -> String {
+    guard query.with == nil, query.from.count == 1, case .relation(let relation) = query.from[0],
+      !hasShadowedKey(query)
+    else { return text(query) }
+    var inner = self
+    inner.spelling.impliedSource = relation.location
+    return inner.body(query, indent: 0)
+  }
+
+  /// Whether a column in `ORDER BY` or `DISTINCT ON` has the name of another output column, which its name alone would mean.
+  private func hasShadowedKey(_ query: SelectSyntax) -> Bool {
+    func column(_ value: ExpressionSyntax) -> Spelling.Column? {
+      if case .column(let names, let at) = value { spelling.column(names, at: at) } else { nil }
+    }
+    return (query.orderBy.map { key($0.expression, of: query) } + query.distinctOn).compactMap(column).contains { key in
+      query.items.contains { item in
+        item.value.isStar || (item.name ?? item.value.columnName) == key.implied && column(item.value)?.sql != key.sql
+      }
+    }
+  }
+
   func within(_ with: WithSyntax?) -> QueryWriter {
     var inner = self
     inner.spelling.impliedSource = nil

@@ -178,7 +178,7 @@ struct Spelling {
     let qualifier =
       isExpression && !namesRows || source == impliedSource ? nil : aliases[source] ?? column.origin.qualifier
     let sql = (qualifier.map { SQLText.identifier($0) + "." } ?? "") + SQLText.identifier(name)
-    return Column(sql: sql, implied: name, name: column.name, isQualified: qualifier != nil)
+    return Column(sql: sql, implied: name, name: column.name, isQualified: qualifier != nil || source == impliedSource)
   }
 
   // MARK: - Types, functions and values

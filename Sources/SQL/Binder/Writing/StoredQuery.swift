@@ -85,6 +85,9 @@ package enum StoredQuery {
       statements = [.select(query.naming(object.visibleColumns.map(\.name), spelling))]
     }
     let writer = QueryWriter(spelling: spelling, isPretty: isPretty)
+    if context.dialect >= .postgres18, object.view != nil, case .select(let query)? = statements.first {
+      return writer.text(ofView: query) + ";"
+    }
     return statements.map { writer.text($0) + ";" }.joined(separator: "\n")
   }
 }

@@ -51,7 +51,7 @@ struct SubscriptionDefiner {
         "a subscription with two_phase", hint: "Without it, a prepared transaction arrives when it commits.")
     }
     var own = SubscriptionDescriptor(connection: connection, publications: syntax.publications, slot: syntax.name)
-    try options.apply(to: &own)
+    try options.apply(to: &own, in: definer.facts.dialect)
     let connects = try options.flag("connect") ?? true
     if !connects { try options.requireOff(ofStart, because: "connect = false") }
     own.isEnabled = try options.flag("enabled") ?? connects
@@ -117,7 +117,8 @@ struct SubscriptionDefiner {
       try session.publishers().requireValid(connection: connection)
       own.connection = connection
     case .set:
-      try SubscriptionOptions(syntax.options, among: SubscriptionOptions.lasting).apply(to: &own)
+      try SubscriptionOptions(syntax.options, among: SubscriptionOptions.lasting).apply(
+        to: &own, in: definer.facts.dialect)
       guard own.slot != nil || !own.isEnabled else {
         throw SQLError(.objectNotInPrerequisiteState, "cannot set slot_name = NONE for enabled subscription")
       }

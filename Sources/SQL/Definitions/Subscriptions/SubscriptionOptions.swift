@@ -37,9 +37,10 @@ struct SubscriptionOptions {
     return text
   }
 
-  func apply(to own: inout SubscriptionDescriptor) throws(SQLError) {
+  func apply(to own: inout SubscriptionDescriptor, in dialect: Dialect) throws(SQLError) {
     own.isBinary = try flag("binary") ?? own.isBinary
-    own.allowsStreaming = try flag("streaming") ?? own.allowsStreaming
+    let isParallel = dialect >= .postgres18 && options.contains { $0.name == "streaming" && $0.text == "parallel" }
+    own.allowsStreaming = isParallel ? true : try flag("streaming") ?? own.allowsStreaming
     own.disablesOnError = try flag("disable_on_error") ?? own.disablesOnError
     if let name = try text("slot_name") {
       if name != "none" { try ReplicationSlot.requireValid(name: name) }

@@ -158,7 +158,10 @@ extension FunctionLibrary {
       guard (0...length).contains(count) else {
         throw SQLError(.arraySubscriptError, "number of elements to trim must be between 0 and \(length)")
       }
-      guard let first = array.dimensions.first else { return a }
+      // Nothing lies below the least subscript.
+      guard let first = array.dimensions.first, count < length else {
+        return .array(ArrayValue([], of: array.elementType))
+      }
       var bounds: [Int32?] = [nil, first.upperBound - Int32(count)]
       bounds += Array(repeating: nil, count: 2 * (array.dimensions.count - 1))
       return .array(try slice(array, bounds))

@@ -106,7 +106,7 @@ struct JSONPathConversion {
   {
     guard let text = item.string else { throw misapplied("a string", "22031") }
     let digits = try modifiers(failing: "22031").first
-    guard case .time(let given, let own, let secondsEast)? = JSONPathItem(datetime: text),
+    guard case .time(let given, let own, let secondsEast)? = JSONPathItem(datetime: text, takesAbbreviations: true),
       ([kind] + plain + zoned).contains(own)
     else { throw SQLError("22031", "\(method.rawValue) format is not recognized: \"\(text)\"") }
     guard usesZone || !zoned.contains(own) else {

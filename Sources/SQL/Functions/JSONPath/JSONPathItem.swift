@@ -7,6 +7,8 @@ enum JSONPathItem {
   /// With the offset that its text had.
   case time(Datum, TypeKind, secondsEast: Int32)
 
+  private static let abbreviations = Set(TimeZoneRule.abbreviations.map(\.name))
+
   init(_ number: Numeric) { self = .json(JSONB(number).root) }
 
   var number: Numeric? { if case .json(let part) = self { part.number } else { nil } }
@@ -34,7 +36,8 @@ enum JSONPathItem {
   }
 
   /// Reads a date, a time or both in the form of ISO 8601, with or without an offset.
-  init?(datetime text: String) {
+  /// - Parameter takesAbbreviations: whether the offset may be one such as `Z` or `EST`.
+  init?(datetime text: String, takesAbbreviations: Bool = false) {
     var cursor = TextCursor(text)
     func takeFields(_ separator: Unicode.Scalar) -> Bool {
       var behind = cursor
@@ -48,8 +51,10 @@ enum JSONPathItem {
     let hasTime = (!hasDate || cursor.take("T") || cursor.take(" ")) && takeFields(":")
     if hasTime, cursor.take(".") { _ = cursor.takeDigits() }
     cursor.skipSpaces()
+    let rest = String(decoding: cursor.rest, as: UTF8.self)
+    let isAbbreviation = takesAbbreviations && Self.abbreviations.contains(rest.asciiUppercased)
     let zone =
-      hasTime && (cursor.next == "+" || cursor.next == "-") ? String(decoding: cursor.rest, as: UTF8.self) : nil
+      hasTime && (cursor.next == "+" || cursor.next == "-" || isAbbreviation) ? rest : nil
     guard hasDate || hasTime, zone != nil || cursor.isAtEnd else { return nil }
     let kind: TypeKind =
       !hasTime ? .date : hasDate ? (zone == nil ? .timestamp : .timestampTZ) : zone == nil ? .time : .timeTZ

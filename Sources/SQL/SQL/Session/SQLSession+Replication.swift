@@ -37,6 +37,10 @@ extension SQLSession {
       return .memory(routine.function.returnsSet ? [] : [make(.null)])
     }
     switch function {
+    case .publishedTables where facts.dialect >= .postgres18:
+      guard case .array(let list) = arguments[0] else { break }
+      let names = list.elements.map { if case .text(let name) = $0 { name } else { "" } }
+      try await results.append(try ReplicationCatalog.tables(ofPublications: names, in: catalog))
     case .publishedTables:
       guard case .text(let name) = arguments[0] else { break }
       try await results.append(try ReplicationCatalog.tables(ofPublication: name, in: catalog))

@@ -447,7 +447,7 @@ final class StatementRun {
 
   /// A transaction that has lost its locks in one tablet may meet, in another, the keys of a writer that these locks had kept out.
   private func cause(of error: SQLError, _ session: isolated SQLSession) async -> SQLError {
-    guard [.uniqueViolation, .foreignKeyViolation].contains(error.state), !error.isRaised,
+    guard error.state == .uniqueViolation || error.breaksForeignKey, !error.isRaised,
       let data = session.transaction?.data, session.routines.frames.isEmpty
     else { return error }
     do throws(SQLError) { try await data.confirmLocks() } catch let loss { return Task.isCancelled ? error : loss }

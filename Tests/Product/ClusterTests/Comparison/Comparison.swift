@@ -20,8 +20,9 @@ struct Comparison {
   let ours: PostgresConnection
   let reference: PostgresConnection
 
-  init(node: Int = 0, database: String? = nil) throws {
-    var targets = (ours: try SharedCluster.running().targets[node], reference: try ReferenceServer.running())
+  /// - Parameter server: nil for the PostgreSQL 15.
+  init(node: Int = 0, database: String? = nil, with server: PostgresConnection.Target? = nil) throws {
+    var targets = (ours: try SharedCluster.running().targets[node], reference: try server ?? ReferenceServer.running())
     if let database {
       (targets.ours.parameters["dbname"], targets.reference.parameters["dbname"]) = (database, database)
     }

@@ -37,7 +37,7 @@ extension ClusterTests {
         "kept_plans", "plans_by_values", "statistics_objects", "locking_cursors", "catalog_in_definitions",
         "wrong_estimates", "ciphers", "phonetic_codes", "extension_operators", "what_programs_install",
       ])
-    func script(_ name: String) throws { try play(name, on: try Trial(schema: "feature_\(name)")) }
+    func script(_ name: String) throws { try Self.play(name, on: try Trial(schema: "feature_\(name)")) }
 
     @Test(
       "get PostgreSQL's answers in a database with a locale",
@@ -49,11 +49,11 @@ extension ClusterTests {
       let servers = try Comparison()
       try servers.prepare(["CREATE DATABASE localized TEMPLATE template0 \(options)"])
       defer { try? servers.prepare(["DROP DATABASE localized"]) }
-      try play("locales", on: try Trial(schema: "localized", database: "localized"))
-      try play("call_collations", on: try Trial(schema: "calls", database: "localized"))
+      try Self.play("locales", on: try Trial(schema: "localized", database: "localized"))
+      try Self.play("call_collations", on: try Trial(schema: "calls", database: "localized"))
     }
 
-    private func play(_ name: String, on trial: Trial) throws {
+    static func play(_ name: String, on trial: Trial) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
       defer { trial.end() }
       try trial.begin(with: ["SET statement_timeout = '180s'"])

@@ -15,8 +15,8 @@ struct Trial {
   let servers: Comparison
   private let schema: String
 
-  init(schema: String, database: String? = nil) throws {
-    servers = try Comparison(database: database)
+  init(schema: String, database: String? = nil, with server: PostgresConnection.Target? = nil) throws {
+    servers = try Comparison(database: database, with: server)
     self.schema = schema
     try execute(["SET search_path = \(schema)", "SET client_min_messages = error", "SET TimeZone = 'UTC'"])
   }

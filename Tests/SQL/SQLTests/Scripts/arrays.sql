@@ -78,6 +78,12 @@ array_fill:integer[]|array_fill:integer[]|array_fill:integer[]|trim_array:intege
 {7,7,7}|[0:1][1:2]={{7,7},{7,7}}|{NULL,NULL}|{1}
 SELECT 1
 
+select trim_array('[-2147483648:-2147483647]={1,2}'::int[], 2);
+----
+trim_array:integer[]
+{}
+SELECT 1
+
 select unnest(array[1,2,3]);
 ----
 unnest:integer

@@ -1,3 +1,4 @@
+import Expressions
 import KeyValueLayer
 import Keys
 import Mutants
@@ -101,7 +102,7 @@ final class EventRunner {
       let mark = keyValues.mark()
       do throws(SQLError) { try await run(group) } catch {
         // A check of a later group may fail for an earlier event.
-        guard place + 1 < groups.count, error.state == .foreignKeyViolation || error.refusesClaim else { throw error }
+        guard place + 1 < groups.count, error.breaksForeignKey || error.refusesClaim else { throw error }
         if error.refusesClaim { try await keyValues.rollback(to: mark) }
         try await checkInOrder(events)
         throw error
@@ -226,7 +227,7 @@ final class EventRunner {
       // A row whose default is the very key that went away still has it.
       guard kind != .cascade, kind != .setNull else { return }
       try await ForeignKeyChecks(key, of: child, keyValues).requireUnreferenced(
-        gone, of: table, mayComeBack: kind != .restrict)
+        gone, of: table, mayComeBack: kind != .restrict, in: executor.evaluation.settings.dialect)
     }
   }
 }

@@ -203,8 +203,9 @@ struct ForeignKeyChecks {
   }
 
   /// - Parameter mayComeBack: whether it is enough that another row has the key now.
-  /// - Throws: 23503.
-  func requireUnreferenced(_ keys: [GoneKeys.Key], of table: TableDescriptor, mayComeBack: Bool) async throws(SQLError)
+  /// - Throws: 23503. In dialect 18 it is 23001 where keys may not come back, which is under `RESTRICT`.
+  func requireUnreferenced(_ keys: [GoneKeys.Key], of table: TableDescriptor, mayComeBack: Bool, in dialect: Dialect)
+    async throws(SQLError)
   {
     // Mostly no row refers to a deleted key, and keys that pass between rows are all there.
     if mayComeBack, keys[0].new == nil, try await firstRow(referringTo: keys) == nil { return }
@@ -215,10 +216,12 @@ struct ForeignKeyChecks {
       return value.converted(from: child.columns[own].type, toKeyOf: table.columns[referenced].type) ?? value
     }
     let shown = table.shownKey(key.referencedColumns, values, in: catalog)
+    let restricts = !mayComeBack && dialect >= .postgres18
     var error = SQLError(
-      .foreignKeyViolation,
-      "update or delete on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
-      detail: "\(shown) is still referenced from table \"\(child.name)\"."
+      restricts ? "23001" : .foreignKeyViolation,
+      "update or delete on table \"\(table.name)\" violates \(restricts ? "RESTRICT setting of " : "")"
+        + "foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
+      detail: "\(shown) is \(restricts ? "" : "still ")referenced from table \"\(child.name)\"."
     ).with(.stillReferenced)
     (error.schema, error.table, error.constraint) = (child.schema, child.name, key.name)
     error.partition = key.scope?.numbers.first
@@ -334,4 +337,9 @@ struct References {
       }
     }
   }
+}
+
+extension SQLError {
+  /// In any dialect.
+  package var breaksForeignKey: Bool { state == .foreignKeyViolation || cause == .stillReferenced }
 }

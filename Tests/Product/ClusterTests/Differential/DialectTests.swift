@@ -1,0 +1,146 @@
+import Foundation
+import LiveWorkloads
+import PostgresClient
+import Testing
+
+extension ClusterTests {
+  @Suite("Dialect 18")
+  struct DialectTests {
+    /// All files of `Scripts/18`. They have the form that `FeatureTests` describes.
+    private static let scripts: [String] = {
+      let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/18")
+      let files = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
+      return files.filter { $0.hasSuffix(".sql") }.map { String($0.dropLast(4)) }.sorted()
+    }()
+
+    @Test("gets the answers of PostgreSQL 18", .enabled(if: ReferenceServer.offers18), arguments: scripts)
+    func script(_ name: String) throws {
+      let reference = try ReferenceServer.running18()
+      let servers = try Comparison(with: reference)
+      let database = "later_\(name)"
+      try servers.prepare(["CREATE DATABASE \(database)", "ALTER DATABASE \(database) SET apus.postgres_version = 18"])
+      defer { try? servers.prepare(["DROP DATABASE \(database) WITH (FORCE)"]) }
+      try FeatureTests.play("18/\(name)", on: try Trial(schema: name, database: database, with: reference))
+    }
+
+    @Test(
+      "is dumped and restored by the programs of release 18, in both directions", .enabled(if: ReferenceServer.offers18)
+    )
+    func dumps() throws {
+      let script = """
+        set -e -o pipefail
+        PATH=$4/bin:$PATH
+        sql() { psql -X -qAt -v ON_ERROR_STOP=1 "$@"; }
+        facts() {
+          sql "$1" -c "SELECT conrelid::regclass::text, conname, contype, pg_get_constraintdef(oid), obj_description(oid, 'pg_constraint')
+            FROM pg_constraint WHERE connamespace::regnamespace::text IN ('app', 'public') ORDER BY 1, 2" \\
+            -c "INSERT INTO parents (name, size) VALUES ('c', 3) RETURNING id" -c 'TABLE ranks ORDER BY 1' -c 'TABLE events ORDER BY 1' \\
+            -c '\\d parents' -c '\\d events_2020'
+        }
+        for server in "$1" "$2"; do
+          for name in dumped_18 restored_18; do
+            sql "$server" -c "CREATE DATABASE $name" -c "ALTER DATABASE $name SET apus.postgres_version = 18"
+          done
+          sql "$server dbname=dumped_18" -f "$3"
+        done
+        pg_dump -Fc "$1 dbname=dumped_18" | pg_restore -e -d "$2 dbname=restored_18"
+        pg_dump -Fc "$2 dbname=dumped_18" | pg_restore -e -d "$1 dbname=restored_18"
+        expected=$(facts "$1 dbname=dumped_18")
+        for server in "$1" "$2"; do
+          diff <(echo "$expected") <(facts "$server dbname=restored_18")
+          sql "$server" -c 'DROP DATABASE dumped_18' -c 'DROP DATABASE restored_18'
+        done
+        """
+      let arguments = [
+        "host=\(try ReferenceServer.running18().host) user=apus dbname=postgres",
+        "host=127.0.0.1 port=\(try SharedCluster.running().sqlPort) user=apus dbname=apus",
+        SharedCluster.repository.appending(path: "Tests/Product/ClusterTests/Fixtures/dump/dialect-18.sql").path,
+        ReferenceServer.home18,
+      ]
+      let done = try Program.run("/bin/bash", ["-c", script, "dumps"] + arguments)
+      #expect(done.status == 0, "\(done.text)")
+    }
+
+    @Test("holds from the next login on, and for copies of the database")
+    func login() throws {
+      try withDatabase("chosen") { old, connect in
+        try old.execute("CREATE TABLE t (k int PRIMARY KEY, v text NOT NULL)")
+        try old.execute(
+          "CREATE FUNCTION to_bin(int) RETURNS int RETURN 1; CREATE FUNCTION to_oct(text) RETURNS int RETURN 1")
+        try old.execute("ALTER DATABASE chosen SET apus.postgres_version = 18")
+        #expect(old.takeNotices().map(\.detail) == ["function to_bin(integer)"])
+        let new = try connect("chosen")
+        #expect(new.parameter("server_version") == "18.1")
+        let facts = """
+          SELECT current_setting('server_version_num'), left(version(), 15), 10.0 ^ 20,
+            (SELECT string_agg(conname, ' ' ORDER BY conname) FROM pg_constraint WHERE conrelid = 't'::regclass)
+          """
+        // Each is asked several times, so that the node keeps the plan and the rows of the catalog.
+        for _ in 0..<3 {
+          #expect(
+            try new.execute(facts).rows == [
+              ["180001", "PostgreSQL 18.1", "100000000000000000000.0", "t_k_not_null t_pkey t_v_not_null"]
+            ])
+          #expect(
+            try old.execute(facts).rows == [
+              ["150001", "PostgreSQL 15.1", "100000000000000000000.0000000000000000", "t_pkey"]
+            ])
+        }
+        #expect(state(of: "SELECT array_sort(ARRAY[2, 1])", in: old) == "42883")
+        #expect(state(of: "SELECT '0x1F'::int", in: old) == "22P02")
+        #expect(state(of: "SELECT conenforced FROM pg_constraint", in: old) == "42703")
+        #expect(state(of: "SET apus.postgres_version = 15", in: new) == "55P02")
+        #expect(state(of: "ALTER ROLE apus SET apus.postgres_version = 15", in: new) == "55P02")
+        #expect(state(of: "ALTER DATABASE chosen SET apus.postgres_version = 17", in: new) == "22023")
+        try old.execute("CREATE DATABASE chosen_copy TEMPLATE chosen")
+        defer { _ = try? old.execute("DROP DATABASE chosen_copy WITH (FORCE)") }
+        #expect(try connect("chosen_copy").parameter("server_version") == "18.1")
+      }
+    }
+
+    @Test(
+      "cannot be left while an object needs it",
+      arguments: [
+        "CREATE VIEW v AS SELECT array_sort(ARRAY[k]) FROM t", "CREATE INDEX ON t (to_bin(k))",
+        "ALTER TABLE t ADD CHECK (erf(k) < 1)", "ALTER TABLE t ALTER k SET DEFAULT random_normal()",
+        "CREATE POLICY p ON t USING (to_oct(k) = '1')",
+        "CREATE FUNCTION f() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN to_bin(1); END'",
+      ])
+    func goingBack(_ definition: String) throws {
+      try withDatabase("needy") { old, connect in
+        try old.execute("ALTER DATABASE needy SET apus.postgres_version = 18")
+        let new = try connect("needy")
+        try new.execute("CREATE SCHEMA s; SET search_path = s; CREATE TABLE t (k int NOT NULL); \(definition)")
+        for session in [new, try connect("apus")] {
+          for change in ["SET apus.postgres_version = 15", "RESET apus.postgres_version", "RESET ALL"] {
+            #expect(state(of: "ALTER DATABASE needy \(change)", in: session) == "55000")
+          }
+        }
+        try new.execute(
+          "DROP SCHEMA s CASCADE; CREATE TABLE public.kept (id uuid CONSTRAINT has_id NOT NULL DEFAULT uuidv7())")
+        try new.execute("ALTER DATABASE needy RESET apus.postgres_version")
+        #expect(try connect("needy").parameter("server_version") == "15.1")
+      }
+    }
+
+    private func state(of sql: String, in session: PostgresConnection) -> String? {
+      do throws(PostgresError) { try session.execute(sql) } catch { return error.sqlState }
+      return nil
+    }
+
+    /// - Parameter body: gets a session of a new database of dialect 15, and a way to log in to any database.
+    private func withDatabase(
+      _ name: String, _ body: (PostgresConnection, (String) throws -> PostgresConnection) throws -> Void
+    ) throws {
+      func connect(_ database: String) throws -> PostgresConnection {
+        var target = try SharedCluster.running().targets[0]
+        target.database = database
+        return try PostgresConnection(target)
+      }
+      let own = try connect("apus")
+      try own.execute("CREATE DATABASE \(name)")
+      defer { _ = try? own.execute("DROP DATABASE \(name) WITH (FORCE)") }
+      try body(try connect(name), connect)
+    }
+  }
+}
