@@ -30,6 +30,8 @@ package enum BackendMessage: Sendable {
   case copyOutResponse(DataFormat, columnCount: Int)
   case copyBothResponse
   case copyDone
+  /// Nil is NULL.
+  case functionCallResponse([UInt8]?)
   // Errors are large, and would make every message slow to copy.
   indirect case error(SQLError, ErrorSeverity)
   indirect case notice(SQLError, NoticeSeverity)
@@ -90,6 +92,11 @@ extension BackendMessage {
     case .copyOutResponse(let format, let count): Self.writeCopy("H", format, columnCount: count, into: &out)
     case .copyBothResponse: Self.writeCopy("W", .text, columnCount: 0, into: &out)
     case .copyDone: out.writeEmptyMessage("c")
+    case .functionCallResponse(let result):
+      out.writeMessage("V") { out in
+        out.writeInteger(Int32(clamping: result?.count ?? -1))
+        out.writeBytes(result ?? [])
+      }
     case .error(let error, let severity): Self.write(error, severity: severity.rawValue, as: "E", encoding, into: &out)
     case .notification(let message):
       out.writeMessage("A") { out in

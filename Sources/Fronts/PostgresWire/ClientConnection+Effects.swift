@@ -84,6 +84,9 @@ extension ClientConnection {
     guard machine.finished(reply) else { return }
     switch reply {
     case .query, .sync: report(session.readiness())
+    case .functionCall(let result):
+      send(.functionCallResponse(result))
+      report(session.readiness())
     case .parse: send(.parseComplete)
     case .bind: send(.bindComplete)
     case .close: send(.closeComplete)

@@ -163,7 +163,7 @@ extension ConnectionMachine {
     switch request {
     case .sync: return true
     case _ where isDiscarding: return false
-    case .query: phase = .simpleQuery
+    case .query, .functionCall: phase = .simpleQuery
     default: phase = .extended
     }
     return true
@@ -196,11 +196,6 @@ extension ConnectionMachine {
     case .copyData, .copyDone, .copyFail:
       // The rest of a COPY that failed while its rows were under way.
       break
-    case .functionCall:
-      phase = .simpleQuery
-      failed(
-        SQLError(.featureNotSupported, "function call messages are not supported", hint: "Use SELECT instead."),
-        effects: &effects)
     case .password: violated(.unexpected(.password), effects: &effects)
     case .unreadable(let kind, let error):
       phase = kind.isExtended ? .extended : .simpleQuery
@@ -214,7 +209,7 @@ extension ConnectionMachine {
       (phase, ending) = (.closed, .orderly)
       effects.append(.close)
     case .password: violated(.unexpected(.password), effects: &effects)
-    case .request, .flush, .copyData, .copyDone, .copyFail, .functionCall, .unreadable: break
+    case .request, .flush, .copyData, .copyDone, .copyFail, .unreadable: break
     }
   }
 
@@ -236,7 +231,6 @@ extension ConnectionMachine {
       break
     case .unreadable(let kind, _): violated(.unexpectedInCopy(kind), effects: &effects)
     case .request(let request): violated(.unexpectedInCopy(request.kind), effects: &effects)
-    case .functionCall: violated(.unexpectedInCopy(.functionCall), effects: &effects)
     case .password: violated(.unexpectedInCopy(.password), effects: &effects)
     case .terminate: violated(.unexpectedInCopy(.terminate), effects: &effects)
     }
@@ -249,7 +243,7 @@ extension ConnectionMachine {
     case .terminate:
       phase = .closed
       effects.append(.close)
-    case .request, .flush, .copyFail, .functionCall, .password, .unreadable:
+    case .request, .flush, .copyFail, .password, .unreadable:
       violated(WireViolation(SQLError(.protocolViolation, "invalid standby message type")), effects: &effects)
     }
   }
@@ -269,7 +263,7 @@ extension ConnectionMachine {
   package mutating func finished(_ reply: SessionReply) -> Bool {
     if case .closed = phase { return false }
     switch reply {
-    case .query, .sync: phase = .ready
+    case .query, .sync, .functionCall: phase = .ready
     case .execute: phase = .extended
     case .parse, .bind, .close, .describeStatement, .describePortal: break
     }
@@ -360,6 +354,7 @@ extension SessionRequest {
     case .closeStatement, .closePortal: .close
     case .query: .query
     case .sync: .sync
+    case .functionCall: .functionCall
     }
   }
 }

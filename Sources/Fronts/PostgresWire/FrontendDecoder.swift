@@ -169,10 +169,7 @@ extension FrontendMessage {
     case .copyData:
       self = .copyData(try reader.bytes(reader.bytesLeft))
       return
-    case .functionCall:
-      // Refused whatever it holds.
-      self = .functionCall
-      return
+    case .functionCall: self = .request(.functionCall(try FunctionCallRequest(reading: &reader)))
     case .password:
       self = .password(try reader.bytes(reader.bytesLeft))
       return
@@ -230,6 +227,19 @@ extension BindRequest {
     self.init(
       portal: portal, statement: statement, parameterFormats: parameterFormats, parameters: parameters,
       resultFormats: try reader.formats())
+  }
+}
+
+extension FunctionCallRequest {
+  fileprivate init(reading reader: inout MessageReader) throws(SQLError) {
+    let function = try reader.integer(as: UInt32.self)
+    let formats = try reader.formats()
+    let count = try reader.count()
+    var values = ParameterReader(reader.rest)
+    var arguments: [ArraySlice<UInt8>?] = []
+    for _ in 0..<count { arguments.append(try values.next()) }
+    try reader.skip(values.offset)
+    self.init(function: function, argumentFormats: formats, arguments: arguments, resultFormat: try reader.format())
   }
 }
 

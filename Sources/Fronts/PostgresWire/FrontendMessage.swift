@@ -11,7 +11,6 @@ package enum FrontendMessage: Hashable, Sendable {
   case copyData([UInt8])
   case copyDone
   case copyFail(reason: String)
-  case functionCall
   /// Type `p`: a password or a SASL message; which one depends on what was asked.
   case password([UInt8])
   /// A whole message whose body cannot be read. The stream is still in sync behind it.

@@ -59,7 +59,7 @@ struct MessageReader {
   private static let allText = [DataFormat.text]
   private static let allBinary = [DataFormat.binary]
 
-  private mutating func format() throws(SQLError) -> DataFormat {
+  mutating func format() throws(SQLError) -> DataFormat {
     let code = try integer(as: Int16.self)
     guard let format = DataFormat(rawValue: code) else {
       throw SQLError(.invalidParameterValue, "unsupported format code: \(code)")

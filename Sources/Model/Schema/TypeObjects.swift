@@ -137,6 +137,6 @@ package struct TypeNeeds {
 extension TableDescriptor {
   /// Whether its name stands alone in statements.
   package var isOfNoSchema: Bool {
-    extensionName != nil || auxiliary?.kind == .cast || auxiliary?.isOfReplication == true
+    extensionName != nil || auxiliary?.kind == .cast || auxiliary?.isOfReplication == true || eventTrigger != nil
   }
 }

@@ -79,7 +79,7 @@ struct FunctionBuilder {
     var inner = context
     if !syntax.isStandardBody { inner.enter(FunctionContext(searchPath: function.searchPath)) }
     guard function.traits.language == .sql else {
-      for variable in try Program(function).variables {
+      for variable in try Program(function.isEventTrigger ? function.takingEvent : function).variables {
         if case .named(let type) = variable.type { _ = try inner.type(of: variable, named: type, in: function) }
       }
       return function
@@ -101,6 +101,11 @@ struct FunctionBuilder {
   /// - Throws: where the language cannot take or return the function's types.
   private func requireRunnable(_ function: FunctionDescriptor) throws(SQLError) {
     let isSQL = function.traits.language == .sql
+    if function.isEventTrigger {
+      if isSQL { throw SQLError("42P13", "SQL functions cannot return type event_trigger") }
+      if function.parameters.isEmpty { return }
+      throw SQLError("42P13", "event trigger functions cannot have declared arguments")
+    }
     if function.isTrigger {
       if isSQL { throw SQLError("42P13", "SQL functions cannot return type trigger") }
       if function.parameters.isEmpty { return }

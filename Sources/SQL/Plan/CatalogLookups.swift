@@ -61,7 +61,9 @@ extension CatalogSnapshot {
 
 extension TableDescriptor {
   /// Whether the system catalog has it: not the relation of an index, nor one of the system's own tables, which a dump must not have.
-  package var isListed: Bool { !isIndex && !isRegion && !name.isEmpty && !isOfOtherDatabase && schema != "sys" }
+  package var isListed: Bool {
+    !isIndex && !isRegion && !name.isEmpty && !isOfOtherDatabase && schema != "sys" && !isOfLargeObjects
+  }
 
   /// Whether it is a type that a user made.
   package var isType: Bool { hasOwnType || domain != nil || isComposite }

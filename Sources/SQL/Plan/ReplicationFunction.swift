@@ -1,6 +1,3 @@
-import Expressions
-import Keys
-
 /// The built-in functions about publications and slots (PostgreSQL manual, 9.27.6). The session runs them as it runs routines, so
 /// a large result spills.
 package enum ReplicationFunction: String, Sendable {
@@ -16,12 +13,6 @@ package enum ReplicationFunction: String, Sendable {
   case insertPosition = "pg_current_wal_insert_lsn"
   case flushPosition = "pg_current_wal_flush_lsn"
   case publishedTables = "pg_get_publication_tables"
-
-  /// Nil for any other function.
-  package init?(_ id: TableID) {
-    guard let name = FunctionCatalog.function(FunctionID(id.rawValue))?.name else { return nil }
-    self.init(rawValue: name)
-  }
 
   /// Of its arguments.
   package var parameterNames: [String] {

@@ -18,8 +18,8 @@ package enum StableCalls: Sendable {
   private init(of part: BoundStatement.Body, in catalog: CatalogSnapshot) {
     let triggers = part.changedTable.map { catalog.withPartitionTriggers($0).triggers } ?? []
     let defaults = part.newValues.flatMap(\.routines)
-    if part.subqueries.containsCall(where: \.isStableRoutine)
-      || part.source?.containsCall(where: \.isStableRoutine) == true
+    if part.subqueries.containsCall(where: \.readsSnapshot)
+      || part.source?.containsCall(where: \.readsSnapshot) == true
       || part.changedTable.map(catalog.hasStableTriggerOrCheck) == true
     {
       self = .atAnyTime
@@ -101,6 +101,16 @@ extension ColumnSource {
 }
 
 extension SlotSource {
+  /// Two volatile functions of large objects do that, too.
+  fileprivate var readsSnapshot: Bool {
+    switch self {
+    case .routine(let call, _):
+      if case .largeObject(let function)? = SessionRoutine(call.id) { function.readsSnapshot } else { isStableRoutine }
+    case .within(_, let call): call.readsSnapshot
+    default: isStableRoutine
+    }
+  }
+
   fileprivate var isStableRoutine: Bool {
     switch self {
     case .routine(let call, _), .fold(let call, _, _, _): call.function.volatility == .stable

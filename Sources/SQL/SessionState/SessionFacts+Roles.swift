@@ -69,6 +69,7 @@ extension Rights {
   package func allowsReading(systemRelation name: String, in schema: String) -> Bool {
     switch (schema, name) {
     case ("pg_catalog", "pg_authid"), ("pg_catalog", "pg_shadow"), ("sys", "subscriptions"): isSuperuser
+    case ("pg_catalog", "pg_largeobject"): isSuperuser
     case ("sys", "transactions"), ("sys", "history_holds"): hasPrivileges(of: .readAllStats)
     case ("sys", _) where Self.monitoringViews.contains(name): hasPrivileges(of: .readAllStats)
     default: true

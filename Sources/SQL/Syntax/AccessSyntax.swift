@@ -24,6 +24,7 @@ package enum AccessSyntax: Sendable {
   case renameDatabase(String, to: String)
   /// `COMMENT ON ROLE` or `DATABASE`.
   case comment(name: String, isOfRole: Bool, String?)
+  case largeObjectComment(UInt32, String?)
   case privileges(PrivilegesSyntax, on: [AccessTargetSyntax])
   case defaultPrivileges(PrivilegesSyntax, creators: [RoleSyntax], schemas: [String])
   case changeOwner(AccessTargetSyntax, to: RoleSyntax, command: String)
@@ -39,7 +40,7 @@ package enum AccessSyntax: Sendable {
     case .membership(_, let command), .changeOwner(_, _, let command): command
     case .setting(let role, _, _): role == nil ? "ALTER DATABASE" : "ALTER ROLE"
     case .alterDatabase, .renameDatabase: "ALTER DATABASE"
-    case .comment: "COMMENT"
+    case .comment, .largeObjectComment: "COMMENT"
     case .privileges(let change, _): change.isGrant ? "GRANT" : "REVOKE"
     case .defaultPrivileges: "ALTER DEFAULT PRIVILEGES"
     case .reassignOwned: "REASSIGN OWNED"
@@ -88,6 +89,7 @@ package enum AccessTargetSyntax: Sendable {
   case database(String)
   case tablespace(String)
   case language(String)
+  case largeObject(UInt32)
   /// `ALL TABLES IN SCHEMA` and its like.
   case members(ofSchema: String, routines: FunctionNameSyntax.Kind)
 }

@@ -2,8 +2,8 @@ import Expressions
 import Schema
 import Values
 
-/// A statement about a text search configuration or dictionary, an operator, a cast, a publication, a subscription or a
-/// statistics object.
+/// A statement about a text search configuration or dictionary, an operator, a cast, a publication, a subscription, a
+/// statistics object or an event trigger.
 package enum AuxiliarySyntax: Sendable {
   package struct Name: Sendable {
     package var kind: Auxiliary.Kind
@@ -27,6 +27,8 @@ package enum AuxiliarySyntax: Sendable {
     case unmap(tokens: [String], ifExists: Bool)
     /// `SET STATISTICS` of a statistics object.
     case target(Int)
+    /// `ENABLE` or `DISABLE` of an event trigger.
+    case firing(EventTrigger.Firing)
   }
 
   /// One of `(name = value, …)`.
@@ -42,6 +44,7 @@ package enum AuxiliarySyntax: Sendable {
   /// Without a function it is `WITH INOUT`.
   case createCast(Name, function: FunctionNameSyntax?, CastContext)
   case createStatistics(StatisticsSyntax)
+  case createEventTrigger(EventTriggerSyntax)
   case change(Name, Change)
   case drop([Name], ifExists: Bool, cascade: Bool)
 
@@ -49,6 +52,7 @@ package enum AuxiliarySyntax: Sendable {
     switch self {
     case .create(let name, _), .createCast(let name, _, _): "CREATE \(name.kind.keyword)"
     case .createStatistics: "CREATE STATISTICS"
+    case .createEventTrigger: "CREATE EVENT TRIGGER"
     case .change(_, .comment): "COMMENT"
     case .change(let name, _): "ALTER \(name.kind.keyword)"
     case .drop(let names, _, _): "DROP \(names.first?.kind.keyword ?? "")"
@@ -72,6 +76,10 @@ extension TreeReader {
         .create(.init(kind: $0, names: body.qualifiedName("defnames")), attributes(body.list("definition")))
       }
     case "CreateCastStmt": return try createCast(body)
+    case "CreateEventTrigStmt": return .createEventTrigger(createEventTrigger(body))
+    case "AlterEventTrigStmt":
+      let firing = EventTrigger.Firing(rawValue: body.string("tgenabled") ?? "") ?? .origin
+      return .change(.init(kind: .eventTrigger, names: [body.string("trigname") ?? ""]), .firing(firing))
     case "AlterStatsStmt":
       // A missing statistics object is no error in any statement.
       body["missing_ok"]?.skip()
@@ -119,13 +127,14 @@ extension TreeReader {
     case "OBJECT_PUBLICATION": .publication
     case "OBJECT_SUBSCRIPTION": .subscription
     case "OBJECT_STATISTIC_EXT": .statistics
+    case "OBJECT_EVENT_TRIGGER": .eventTrigger
     default: nil
     }
   }
 
   private func name(of node: ParseNode?, _ kind: Auxiliary.Kind) -> AuxiliarySyntax.Name {
     switch kind {
-    case .configuration, .dictionary, .publication, .publicationMember, .subscription, .statistics:
+    case .configuration, .dictionary, .publication, .publicationMember, .subscription, .statistics, .eventTrigger:
       return .init(kind: kind, names: names(of: node))
     case .cast: return .init(kind: kind, names: [], types: node?["List"]?.list("items").map { typeName($0) } ?? [])
     case .operator:

@@ -145,7 +145,7 @@ extension TreeReader {
     nodes.compactMap { $0["AccessPriv"] }.map { .init(name: $0.string("priv_name"), columns: $0.names("cols")) }
   }
 
-  private func privileges(_ body: ParseNode) throws(SQLError) -> PrivilegesSyntax {
+  func privileges(_ body: ParseNode) throws(SQLError) -> PrivilegesSyntax {
     let objects: AccessClass
     switch body.string("objtype") {
     case "OBJECT_TABLE": objects = .table
@@ -155,6 +155,7 @@ extension TreeReader {
     case "OBJECT_SCHEMA": objects = .schema
     case "OBJECT_DATABASE": objects = .database
     case "OBJECT_TABLESPACE": objects = .tablespace
+    case "OBJECT_LARGEOBJECT": objects = .largeObject
     case let other: throw .unsupported("a privilege on \(words(of: other))", hint: "Leave the statement out.")
     }
     let given = items(body.list("privileges"))

@@ -19,6 +19,7 @@ extension TreeReader {
     if let policy = try policy(tag, body) { return .policy(policy) }
     if let definition = try typeDefinition(tag, body) { return .typeDefinition(definition) }
     if let statement = try procedural(tag, body) { return statement }
+    if let access = try largeObject(tag, body) { return .access(access) }
     switch tag {
     case "ClusterStmt": return .needless(command: "CLUSTER", notice: "rows stay in the order of their primary key")
     case "MergeStmt": return try merge(body)
@@ -218,7 +219,6 @@ extension TreeReader {
     case "RuleStmt": return "CREATE RULE"
     case "SecLabelStmt": return "SECURITY LABEL"
     case "CreatePLangStmt": return "CREATE LANGUAGE"
-    case "CreateEventTrigStmt": return "CREATE EVENT TRIGGER"
     default: break
     }
     var words: [String] = []

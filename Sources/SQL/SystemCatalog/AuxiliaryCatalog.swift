@@ -73,6 +73,7 @@ extension Auxiliary.Kind {
     case .publicationMember: 6106
     case .subscription: 6100
     case .statistics: 3381
+    case .eventTrigger: 3466
     }
   }
 }

@@ -22,6 +22,7 @@ struct Dependencies {
     case policy = 3256
     case statistics = 3381
     case collation = 3456
+    case eventTrigger = 3466
     case dictionary = 3600
     case configuration = 3602
     case subscription = 6100
@@ -39,6 +40,10 @@ struct Dependencies {
     else { return }
     if object.auxiliary?.isOfReplication == true { return }
     let whole = Self.entry(of: object)
+    if let trigger = object.eventTrigger {
+      add(whole, on: trigger.function)
+      return
+    }
     add(whole, on: (.schema, RelationCatalog.schemaOID(object.schema, in: catalog)))
     // `TypeObjectCatalog` has the others of composite types and collations, and those of extensions.
     if isTypeObject { return }
@@ -110,6 +115,12 @@ struct Dependencies {
       }
     }
     return rows
+  }
+
+  /// The id of the catalog that lists an object, and its own id there.
+  static func address(of object: TableDescriptor) -> (classID: UInt32, oid: UInt32) {
+    let whole: Object = object.isSchema ? (.schema, object.id.rawValue) : entry(of: object)
+    return (whole.kind.rawValue, whole.oid)
   }
 
   private static func entry(of object: TableDescriptor) -> Object {

@@ -173,10 +173,11 @@ package enum ServerCatalog {
   }
 }
 
-/// Relations about what this database does not have, and so without rows.
+/// Relations about what this database does not have, and so without rows. Where it has large objects, the binder puts views in the
+/// place of their two.
 enum EmptyCatalog {
   static let all = [
-    "pg_event_trigger", "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table",
+    "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table",
     "pg_init_privs", "pg_largeobject", "pg_largeobject_metadata", "pg_parameter_acl",
     "pg_prepared_xacts", "pg_replication_origin", "pg_rules", "pg_seclabel", "pg_seclabels",
     "pg_shseclabel", "pg_statistic_ext_data", "pg_transform",

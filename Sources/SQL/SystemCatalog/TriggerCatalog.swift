@@ -6,7 +6,20 @@ import Values
 
 /// What `pg_catalog` and `information_schema` say of triggers.
 enum TriggerCatalog {
-  static let all = [triggers, standardTriggers, updateColumns]
+  static let all = [triggers, standardTriggers, updateColumns, eventTriggers]
+
+  private static let eventTriggers = VirtualTable(
+    "pg_event_trigger", ["oid", "evtname", "evtevent", "evtowner", "evtfoid", "evtenabled", "evttags"]
+  ) { input in
+    input.catalog.eventTriggers.compactMap { object -> Row? in
+      guard let own = object.eventTrigger else { return nil }
+      let tags: Datum = own.tags.isEmpty ? .null : .array(ArrayValue(own.tags.map { .text($0) }, of: .text))
+      return [
+        .oid(object.id.rawValue), .text(object.plainName), .text(own.event.rawValue), object.ownerOID,
+        .oid(own.function.rawValue), .text(own.firing.rawValue), tags,
+      ]
+    }
+  }
   /// The id of `pg_trigger`.
   static let classID: UInt32 = 2620
 

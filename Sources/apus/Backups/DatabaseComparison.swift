@@ -58,6 +58,10 @@ struct DatabaseComparison {
     """,
     "SELECT 'policy ' || p::text FROM pg_policies p",
     """
+    SELECT concat_ws(' ', 'event trigger', quote_ident(evtname), evtevent, evttags, evtfoid::regproc, evtenabled, evtowner::regrole)
+    FROM pg_event_trigger
+    """,
+    """
     SELECT 'type ' || t.oid::regtype::text || ' ' || CASE typtype WHEN 'd' THEN format_type(typbasetype, typtypmod)
         || CASE WHEN typnotnull THEN ' NOT NULL' ELSE '' END || coalesce(' DEFAULT ' || typdefault, '')
       ELSE (SELECT coalesce(array_agg(enumlabel ORDER BY enumsortorder)::text, '{}') FROM pg_enum WHERE enumtypid = t.oid) END
@@ -90,6 +94,7 @@ struct DatabaseComparison {
       WHEN 'pg_class' THEN objoid::regclass::text
         || coalesce('.' || (SELECT quote_ident(attname) FROM pg_attribute WHERE attrelid = objoid AND attnum = objsubid), '')
       WHEN 'pg_proc' THEN objoid::regprocedure::text WHEN 'pg_type' THEN objoid::regtype::text
+      WHEN 'pg_largeobject' THEN 'large object ' || objoid
       WHEN 'pg_namespace' THEN objoid::regnamespace::text END, 'an object of ' || classoid::regclass::text) || ' ' || quote_literal(description)
     FROM pg_description WHERE objoid >= 16384 AND description <> 'standard public schema'
     """,
@@ -126,6 +131,14 @@ struct DatabaseComparison {
         """
       if try compareRows(of: table, query) { differs = true }
     }
+    let objects =
+      #"SELECT oid::text COLLATE "C", ROW(oid, lomowner::regrole, lomacl)::text FROM pg_largeobject_metadata ORDER BY 1"#
+    if try compareRows(of: "pg_largeobject_metadata", objects) { differs = true }
+    // Only a superuser reads all pages.
+    guard old.parameter("is_superuser") == "on" else { return differs }
+    let pages =
+      #"SELECT ROW(loid, pageno)::text COLLATE "C", ROW(loid, pageno, md5(data))::text FROM pg_largeobject ORDER BY 1"#
+    if try compareRows(of: "pg_largeobject", pages) { differs = true }
     return differs
   }
 

@@ -36,7 +36,6 @@ enum ImportAdvice {
 
   /// By a pattern in the error.
   private static let causes = [
-    ("event_trigger", "Do its work in your migrations."),
     (#"function \S+.* (does not exist|is not supported)"#, "Use a function of PostgreSQL 15, or one of your own."),
     (#"type \S+.* (does not exist|is not supported)"#, "Use another type, such as text or jsonb."),
     ("language", "Write it in SQL or PL/pgSQL."), ("collation", "Use a collation of ICU without rules, or \"C\"."),

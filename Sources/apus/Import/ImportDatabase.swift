@@ -16,7 +16,7 @@ struct ImportDatabase {
     let options = given.parameters["options"] ?? ProcessInfo.processInfo.environment["PGOPTIONS"] ?? ""
     target.parameters["options"] = "\(options) -c \(StatementAuthor.option)=on"
     self.target = target
-    do throws(PostgresError) { (server, exists) = (try .forImport(target), true) } catch {
+    do throws(PostgresError) { (server, exists) = (try .forDestination(target), true) } catch {
       var own = target
       own.database = "apus"
       guard let other = try? PostgresConnection.forImport(own),
@@ -35,7 +35,7 @@ struct ImportDatabase {
 
   var name: String { target.database }
 
-  func connect() throws(PostgresError) -> PostgresConnection { try .forImport(target) }
+  func connect() throws(PostgresError) -> PostgresConnection { try .forDestination(target) }
 
   // MARK: The trial's database
 
@@ -57,7 +57,7 @@ struct ImportDatabase {
     let dialect: Dialect = (exists ? server.release : release) > 15 ? .postgres18 : .postgres15
     let choice = dialect == .postgres15 ? "RESET \(Dialect.setting)" : "SET \(Dialect.setting) = \(dialect.name)"
     _ = try server.refusal(of: "ALTER DATABASE \(trialName) \(choice)")
-    return try .forImport(trial)
+    return try .forDestination(trial)
   }
 
   private func createTrial(options: [String]) throws(PostgresError) {
@@ -78,5 +78,15 @@ struct ImportDatabase {
   /// Makes it the import's database. It must have no sessions.
   func keepTrial() throws(PostgresError) {
     try server.execute("ALTER DATABASE \(trialName) RENAME TO \(SQLText.quotedIdentifier(name))")
+  }
+}
+
+extension PostgresConnection {
+  /// The import's own definitions fire none of the event triggers that it has copied.
+  fileprivate static func forDestination(_ target: Target) throws(PostgresError) -> PostgresConnection {
+    let server = try forImport(target)
+    // Only a superuser may set it, or create such triggers.
+    _ = try server.refusal(of: "SET session_replication_role = replica")
+    return server
   }
 }

@@ -73,7 +73,11 @@ struct ImportSource {
 
   func largeObjects() throws(PostgresError) -> [ImportFindings.Refusal] {
     try server.values("SELECT 'large objects' FROM pg_largeobject_metadata LIMIT 1").map {
-      ImportFindings.Refusal(object: $0, reason: "Apus has none. Move their contents into bytea columns.")
+      ImportFindings.Refusal(
+        object: $0,
+        reason:
+          "No stream of changes has them. Give --skip-refused, and copy them with pg_dump when the source's writers have stopped."
+      )
     }
   }
 

@@ -116,6 +116,9 @@ struct SourceInspection {
         "SELECT format('%I on %s', tgname, tgrelid::regclass) FROM pg_trigger WHERE tgenabled IN ('A', 'R') AND NOT tgisinternal"
       ),
       "These triggers are enabled ALWAYS or REPLICA, and would fire again for each imported row. \(advice)")
+    findings.stop(
+      at: try server.values("SELECT evtname FROM pg_event_trigger WHERE evtenabled IN ('A', 'R')"),
+      "These event triggers are enabled ALWAYS or REPLICA, and would fire for the import's own statements. \(advice)")
     findings.note(
       try server.values(
         "SELECT DISTINCT conname FROM pg_constraint WHERE contype = 'n' AND conname !~ '_not_null[0-9]*$' ORDER BY 1"),

@@ -195,6 +195,7 @@ actor FakeSession: Session {
     case .closePortal(let name):
       portals[name] = nil
       return .close
+    case .functionCall: return .functionCall(nil)
     case .sync:
       if transactionStatus == .idle { portals = [:] }
       return .sync

@@ -28,6 +28,7 @@ enum ServerText {
     case "s": return "PortalSuspended"
     case "I": return "EmptyQueryResponse"
     case "c": return "CopyDone"
+    case "V": return "FunctionCallResponse \(number(&body, Int32.self))"
     case "R": return body.readInteger(as: UInt32.self) == 0 ? "AuthenticationOk" : "Authentication?"
     case "C": return "CommandComplete \(quoted(string(&body)))"
     case "S": return "ParameterStatus \(string(&body))=\(string(&body))"

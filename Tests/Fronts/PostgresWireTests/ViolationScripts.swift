@@ -59,13 +59,13 @@ import Testing
       """#)
   }
 
-  @Test("Function calls are refused, the connection goes on")
+  @Test("A function call is a cycle of its own, and is skipped after an error")
   func functionCall() {
     expectScript(
       #"""
       > FunctionCall
       > Query "rows 1"
-      < Error S=ERROR | V=ERROR | C=0A000 | M=function call messages are not supported | H=Use SELECT instead.
+      < FunctionCallResponse -1
       < ReadyForQuery I
       < RowDescription n:23/4@16384.1t label:1043/-1(24)@16384.2t
       < DataRow "0" "row 0"

@@ -169,7 +169,16 @@ extension Sample {
       ),
       ("statistics with shares", .statistics(plain.id, statisticsWithShares(of: plain))),
       ("statistics object", .table(statisticsObject(on: plain))),
+      ("event trigger", .table(eventTrigger)),
     ]
+  }
+
+  private static var eventTrigger: TableDescriptor {
+    var own = EventTrigger(event: .drop, function: TableID(16_601), tags: ["DROP TABLE", "DROP VIEW"])
+    own.firing = .always
+    var object = TableDescriptor(Auxiliary(name: "e", .eventTrigger(own), needs: [own.function]), schema: "pg_catalog")
+    object.id = TableID(16_602)
+    return object
   }
 
   private static func statisticsObject(on table: TableDescriptor) -> TableDescriptor {

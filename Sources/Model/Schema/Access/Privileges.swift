@@ -47,6 +47,7 @@ package enum AccessClass: String, Sendable {
   case schema = "n"
   case database = "d"
   case tablespace = "t"
+  case largeObject = "L"
 
   package var privileges: Privileges {
     switch self {
@@ -57,6 +58,7 @@ package enum AccessClass: String, Sendable {
     case .schema: [.usage, .create]
     case .database: [.create, .temporary, .connect]
     case .tablespace: .create
+    case .largeObject: [.select, .update]
     }
   }
 
@@ -69,7 +71,7 @@ package enum AccessClass: String, Sendable {
     return switch self {
     case .function, .type: [Grant(privileges, to: .everyone, by: owner), own]
     case .database: [Grant([.temporary, .connect], to: .everyone, by: owner), own]
-    case .table, .sequence, .schema, .tablespace: [own]
+    case .table, .sequence, .schema, .tablespace, .largeObject: [own]
     }
   }
 }

@@ -90,7 +90,7 @@ package struct Rights: Sendable {
     let (reads, writes) = (inherited.contains(.readAllData), inherited.contains(.writeAllData))
     if object.isSchema {
       if reads || writes { held.insert(.usage) }
-    } else if object.schema != "sys" {
+    } else if reads || writes, object.schema != "sys", !object.isOfLargeObjects {
       if reads { held.insert(.select) }
       if writes { held.formUnion([.insert, .update, .delete]) }
     }
@@ -105,6 +105,8 @@ package struct Rights: Sendable {
   }
 
   package func options(in grants: [Grant]) -> Privileges { applying(grants, \.options) }
+
+  package func privileges(in grants: [Grant]) -> Privileges { applying(grants, \.privileges) }
 
   private func applying(_ grants: [Grant], _ part: KeyPath<Grant, Privileges>) -> Privileges {
     // `everyone` itself is no role in the catalog.

@@ -44,6 +44,9 @@ extension ByteWriter {
     case .statistics(let own):
       write(UInt8(8))
       write(own)
+    case .eventTrigger(let own):
+      write(UInt8(9))
+      write(own)
     }
   }
 
@@ -90,6 +93,7 @@ extension ByteReader {
     case 6: return .publicationMember(try readPublicationMember())
     case 7: return .subscription(try readSubscription())
     case 8: return .statistics(try readStatisticsObject())
+    case 9: return .eventTrigger(try readEventTrigger())
     default: throw .malformed(what: "kind of an auxiliary object")
     }
   }

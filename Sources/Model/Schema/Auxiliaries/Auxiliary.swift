@@ -3,7 +3,7 @@ import Keys
 import Values
 
 /// An object that is no relation, type or function: a text search configuration or dictionary, an operator, a cast, a publication, a
-/// subscription, or a statistics object.
+/// subscription, a statistics object, or an event trigger.
 package struct Auxiliary: Sendable {
   package enum Definition: Sendable {
     /// The dictionaries of each kind of token. Built-in ones go by their object ids.
@@ -16,6 +16,7 @@ package struct Auxiliary: Sendable {
     case publicationMember(PublicationMember)
     case subscription(SubscriptionDescriptor)
     case statistics(StatisticsObject)
+    case eventTrigger(EventTrigger)
   }
 
   /// As statements and messages name it.
@@ -25,6 +26,7 @@ package struct Auxiliary: Sendable {
     case `operator`, cast, publication, subscription
     case publicationMember = "publication member"
     case statistics = "statistics object"
+    case eventTrigger = "event trigger"
   }
 
   package typealias Option = (name: String, value: String)
@@ -51,6 +53,7 @@ package struct Auxiliary: Sendable {
     case .publicationMember: .publicationMember
     case .subscription: .subscription
     case .statistics: .statistics
+    case .eventTrigger: .eventTrigger
     }
   }
 
@@ -62,7 +65,7 @@ package struct Auxiliary: Sendable {
   /// What messages have behind its kind.
   package var shownName: String {
     switch definition {
-    case .configuration, .dictionary, .publication, .publicationMember, .subscription, .statistics: name
+    case .configuration, .dictionary, .publication, .publicationMember, .subscription, .statistics, .eventTrigger: name
     case .operator(let own): "\(name)(\(own.left.map(TypeCatalog.format) ?? "NONE"),\(TypeCatalog.format(own.right)))"
     case .cast(let own): "from \(TypeCatalog.format(own.source)) to \(TypeCatalog.format(own.target))"
     }

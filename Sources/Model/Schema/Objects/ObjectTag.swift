@@ -30,6 +30,7 @@ package enum ObjectTag: Hashable, Sendable {
   case auxiliary
   case publication
   case subscription
+  case eventTrigger
   /// An extension, a collation, or a composite or range type.
   case typeObject
   /// A domain or an enumeration.
@@ -75,6 +76,7 @@ extension TableDescriptor {
     if auxiliary?.isOfReplication == false { tags.insert(.auxiliary) }
     if publication != nil { tags.insert(.publication) }
     if subscription != nil { tags.insert(.subscription) }
+    if eventTrigger != nil { tags.insert(.eventTrigger) }
     if extensionName != nil || collation != nil || isComposite || rangeType != nil { tags.insert(.typeObject) }
     if domain != nil || labels != nil { tags.insert(.valueType) }
     if view != nil { tags.insert(.view) }

@@ -70,7 +70,7 @@ extension TableDescriptor {
   /// Whether it is a table or a partition of users that outlives sessions.
   package var isPublishable: Bool {
     (isTable && !isMaterializedView || partition != nil && !isRegion) && schema != "sys" && !schema.utf8.contains(0x1f)
-      && TemporarySchema.processID(of: schema) == nil
+      && TemporarySchema.processID(of: schema) == nil && !isOfLargeObjects
   }
 }
 

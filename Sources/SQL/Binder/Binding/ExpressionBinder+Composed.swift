@@ -13,9 +13,10 @@ extension ExpressionBinder {
     "pg_get_wal_replay_pause_state", "pg_wal_replay_pause", "pg_wal_replay_resume",
   ]
 
-  /// - Returns: nil for a call of any function but a `ComposedFunction` or a `ReplicationFunction`.
+  /// - Returns: nil for a call of any function but a `ComposedFunction` or a `SessionRoutine`.
   mutating func composedCall(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
-    if let own = try replicationCall(call) { return own }
+    if let own = try sessionRoutineCall(call) { return own }
+    if let own = try largeObjectComment(call) { return own }
     // A check of the lag would take their NULL for none.
     if let name = call.name.last, context.catalog.isStandby, Self.replayFunctions.contains(name) {
       throw .unsupported("\(name)() on a standby", hint: "apus standby status prints the lag.")

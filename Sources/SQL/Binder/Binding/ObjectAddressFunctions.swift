@@ -115,6 +115,7 @@ enum ObjectAddressFunctions {
       plain("pg_namespace", "schema", name: "nspname"), plain("pg_language", "language", name: "lanname"),
       plain("pg_extension", "extension", name: "extname"), plain("pg_database", "database", name: "datname"),
       plain("pg_tablespace", "tablespace", name: "spcname"), plain("pg_am", "access method", name: "amname"),
+      plain("pg_event_trigger", "event trigger", name: "evtname"),
       // Only superusers read `pg_authid`.
       """
       SELECT 'role', NULL::oid, rolname::text, quote_ident(rolname), 'role ' || rolname FROM pg_catalog.pg_roles

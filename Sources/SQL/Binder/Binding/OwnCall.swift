@@ -27,7 +27,7 @@ package struct OwnCall {
   var isRoutine: Bool {
     let results = ([function.declaredResult] + function.columns.map(\.declared)).compactMap { $0 }
     // Where no routine can run, a function of replication comes with a body.
-    return isRecursive || ReplicationFunction(id) != nil && function.body.isEmpty || FunctionBody.isRoutine(function)
+    return isRecursive || SessionRoutine(id) != nil && function.body.isEmpty || FunctionBody.isRoutine(function)
       || results.contains { context.catalog.columnDomain($0)?.needsSession == true } || changesRole
   }
 
@@ -207,7 +207,9 @@ extension FunctionDescriptor {
   }
 
   fileprivate func requireCallable(asProcedure: Bool, with types: [SQLType], at location: Int?) throws(SQLError) {
-    if isTrigger { throw SQLError(.featureNotSupported, "trigger functions can only be called as triggers") }
+    if isTrigger || isEventTrigger {
+      throw SQLError(.featureNotSupported, "trigger functions can only be called as triggers")
+    }
     if traits.isProcedure == asProcedure { return }
     let shown = "\(name)(\(types.map { TypeCatalog.format($0.unmodified) }.joined(separator: ", ")))"
     throw SQLError(

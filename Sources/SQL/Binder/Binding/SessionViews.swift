@@ -40,7 +40,7 @@ enum SessionViews {
     return (view, ViewDefinition(sql: sql, dependencies: []))
   }
 
-  private static func columns(_ columns: [(name: String, type: SQLType)]) -> [ColumnDescriptor] {
+  static func columns(_ columns: [(name: String, type: SQLType)]) -> [ColumnDescriptor] {
     columns.enumerated().map { position, column in
       ColumnDescriptor(
         id: UInt16(position + 1), name: column.name, type: column.type, isNotNull: false, defaultValue: nil)

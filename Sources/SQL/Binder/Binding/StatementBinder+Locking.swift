@@ -160,6 +160,8 @@ extension StatementBinder {
   }
 
   private func requireLockable(_ table: TableDescriptor) throws(SQLError) {
+    // All roles may read `pg_largeobject_metadata`, and a lock of its rows would stop the writers of these objects.
+    if table.isOfLargeObjects { throw .unsupported("locking the rows of large objects") }
     if table.isMaterializedView {
       throw SQLError(.wrongObjectType, "cannot lock rows in materialized view \"\(table.name)\"")
     }

@@ -342,6 +342,7 @@ extension BindingContext {
     if let found = storedObject(relation) { return try self.relation(found, relation) }
     try requireUsage(ofSchema: relation.schema, at: relation.location)
     for schema in schemas(of: relation) {
+      if schema == "pg_catalog", let view = largeObjectView(relation) { return view }
       if let view = virtualTables.table(schema: schema, name: relation.name) {
         names?.note(systemSchema: schema, at: relation.location)
         return .view(view)

@@ -45,7 +45,7 @@ extension ExpressionBinder {
     let isPlain = !function.returnsSet && declared?.parameters.allSatisfy { !$0.type.kind.isPolymorphic } ?? false
     if storesRoutines, isPlain {
       var operands = [.constant(.oid(call.id.rawValue), .oid)] + call.arguments
-      if let collation = function.inputCollation, ReplicationFunction(call.id) == nil {
+      if let collation = function.inputCollation, SessionRoutine(call.id) == nil {
         operands.append(Expression(naming: collation))
       }
       return .call(.routine, operands, function.result)
@@ -54,7 +54,7 @@ extension ExpressionBinder {
       // The caller refuses it, as it is not immutable.
       return .call(.routine, [.constant(.oid(call.id.rawValue), .oid)] + call.arguments, function.result)
     }
-    if !call.isRecursive, ReplicationFunction(call.id) == nil || !function.body.isEmpty,
+    if !call.isRecursive, SessionRoutine(call.id) == nil || !function.body.isEmpty,
       let value = ProgramInliner.value(of: call), !losesContext(of: call, in: value)
     {
       return call.premise.map { .when([WhenClause(condition: $0, result: value)], otherwise: nil, value.type) } ?? value

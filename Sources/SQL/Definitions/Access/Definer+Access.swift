@@ -29,6 +29,11 @@ extension Definer {
     case .alterDatabase(let name, let options): try await store([try altered(database: name, options)], by: command)
     case .renameDatabase(let name, let new): try await renameDatabase(name, to: new)
     case .comment(let name, let isOfRole, let text): try await comment(onShared: name, isOfRole: isOfRole, text)
+    case .largeObjectComment(let id, let text): try await LargeObjectDefiner(definer: self).comment(on: id, text)
+    case .privileges(let change, let targets) where change.objects == .largeObject:
+      for case .largeObject(let id) in targets { try await LargeObjectDefiner(definer: self).apply(change, to: id) }
+    case .changeOwner(.largeObject(let id), let role, _):
+      try await LargeObjectDefiner(definer: self).changeOwner(of: id, to: role)
     case .privileges(let change, let targets):
       try await store(try await objects(after: change, on: targets), by: command)
     case .defaultPrivileges(let change, let creators, let schemas):
@@ -36,7 +41,10 @@ extension Definer {
     case .changeOwner(let target, let role, _):
       guard let object = try await object(target) else { throw .unsupported("another owner for a built-in object") }
       try await store(try await owned(object, by: role), by: command)
-    case .reassignOwned(let roles, let new): try await store(try reassigned(from: roles, to: new), by: command)
+    case .reassignOwned(let roles, let new):
+      let objects = try reassigned(from: roles, to: new)
+      try await LargeObjectDefiner(definer: self).reassign(from: roles, to: new)
+      try await store(objects, by: command)
     case .dropOwned(let roles, let cascade): try await dropOwned(by: roles, cascade: cascade)
     }
   }
@@ -120,6 +128,7 @@ extension Definer {
       return try await object(RelationSyntax(name: name), .schema, ifExists: false)
     case .database(let name): return try database(named: name)
     case .tablespace(let name): return catalog.tablespaceObject(try catalog.tablespaceID(named: name))
+    case .largeObject: throw SQLError(.internalError, "a large object has no descriptor")
     case .language(let name):
       guard ["sql", "plpgsql"].contains(name) else {
         throw SQLError(.undefinedObject, "language \"\(name)\" does not exist")

@@ -67,7 +67,7 @@ extension Definer {
     }
   }
 
-  private func grantees(of change: PrivilegesSyntax) throws(SQLError) -> [RoleID] {
+  func grantees(of change: PrivilegesSyntax) throws(SQLError) -> [RoleID] {
     if change.isGrant, change.items.contains(where: { $0.name.flatMap { Privileges(named: $0) } == .maintain }) {
       try catalog.requireUpgrade(for: "grants of MAINTAIN", to: ClusterVersion.maintainPrivilege)
     }
@@ -130,9 +130,13 @@ extension Definer {
   private func grantor(of wanted: Privileges, on object: TableDescriptor, column: UInt16?) -> (
     role: RoleID, options: Privileges
   ) {
-    let (rights, owner) = (rights, object.access.owner)
+    grantor(
+      of: wanted, by: object.grants + (column.flatMap { object.access.columns[$0] } ?? []), owner: object.access.owner)
+  }
+
+  func grantor(of wanted: Privileges, by grants: [Grant], owner: RoleID) -> (role: RoleID, options: Privileges) {
+    let rights = rights
     if rights.isSuperuser || rights.role == owner { return (owner, wanted) }
-    let grants = object.grants + (column.flatMap { object.access.columns[$0] } ?? [])
     var best = (role: rights.role, options: Privileges())
     for role in rights.inherited {
       let own = grants.filter { $0.grantee == role }.reduce(Privileges()) { $0.union($1.options) }
@@ -188,7 +192,7 @@ extension Definer {
 }
 
 /// What one GRANT or REVOKE does to a list of grants.
-private struct GrantEdit {
+struct GrantEdit {
   var change: PrivilegesSyntax
   var grantees: [RoleID]
   var grantor: RoleID
@@ -240,7 +244,7 @@ extension PrivilegesSyntax {
   fileprivate func beyondAll(in dialect: Dialect) -> Privileges { isGrant && dialect < .postgres18 ? .maintain : [] }
 
   /// Those on the whole object, nil where it names columns alone; and those on columns.
-  fileprivate func privileges(in dialect: Dialect) throws(SQLError) -> (
+  func privileges(in dialect: Dialect) throws(SQLError) -> (
     Privileges?, [(name: String, privileges: Privileges)]
   ) {
     var whole: Privileges?
@@ -257,7 +261,9 @@ extension PrivilegesSyntax {
           throw SQLError(.syntaxError, "unrecognized privilege type \"\(name)\"")
         }
         guard valid.contains(named) else {
-          let kind = !item.columns.isEmpty ? "column" : objects == .table ? "relation" : "\(objects)"
+          let kind =
+            !item.columns.isEmpty
+            ? "column" : objects == .table ? "relation" : objects == .largeObject ? "large object" : "\(objects)"
           throw SQLError("0LP01", "invalid privilege type \(named == .temporary ? "TEMP" : named.names[0]) for \(kind)")
         }
         privileges = named

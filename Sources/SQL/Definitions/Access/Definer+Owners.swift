@@ -43,6 +43,7 @@ extension Definer {
     guard rights.hasPrivileges(of: owner) else { throw .denied("permission denied to reassign objects") }
     let objects = (catalog.sortedObjects + sharedObjects).filter { former.contains($0.access.owner) }
     for object in objects { try requireOwner(owner, ofSubscription: object) }
+    for object in objects { try requireOwner(owner, ofEventTrigger: object) }
     for object in objects where !rights.isSuperuser && !object.isShared && !object.isSchema && !object.isTemporary {
       // The schema may be among them.
       guard let schema = catalog.schema(named: object.schema), !former.contains(schema.access.owner) else { continue }
@@ -60,19 +61,11 @@ extension Definer {
     for var object in catalog.sortedObjects + sharedObjects
     where object.isShared || !former.contains(object.access.owner) {
       let before = object.access
-      // As with REVOKE, the current role takes back only what it may.
-      func without(_ old: [Grant]) throws(SQLError) -> [Grant] {
-        var grants = old
-        for grant in old
-        where former.contains(grant.grantee) && grant.grantee != before.owner && rights.hasPrivileges(of: grant.grantor)
-        {
-          try grants.remove(grant, cascade: true) { rights.options(of: $0, in: $1, owner: before.owner) }
-        }
-        return grants
-      }
       var access = before
-      if let grants = before.grants { access.grants = try without(grants) }
-      for (id, grants) in before.columns { access.columns[id] = try without(grants) }
+      if let grants = before.grants { access.grants = try revoking(grants, from: former, owner: before.owner) }
+      for (id, grants) in before.columns {
+        access.columns[id] = try revoking(grants, from: former, owner: before.owner)
+      }
       access.columns = access.columns.filter { !$0.value.isEmpty }
       object.access = access
       let defaults = object.name == facts.record(ofDatabase: facts.database) ? object.database?.defaults ?? [] : []
@@ -89,7 +82,18 @@ extension Definer {
     }
     try await store(changed, by: "DROP OWNED", in: changes)
     try await removeFromPolicies(former, changes)
+    try await LargeObjectDefiner(definer: self).dropOwned(by: former)
     if !dropped.isEmpty { try await drop(dropped, cascade: cascade, by: "DROP OWNED") }
+  }
+
+  /// A list without the grants to some roles. As with REVOKE, the current role takes back only what it may.
+  func revoking(_ old: [Grant], from roles: Set<RoleID>, owner: RoleID) throws(SQLError) -> [Grant] {
+    var grants = old
+    for grant in old
+    where roles.contains(grant.grantee) && grant.grantee != owner && rights.hasPrivileges(of: grant.grantor) {
+      try grants.remove(grant, cascade: true) { rights.options(of: $0, in: $1, owner: owner) }
+    }
+    return grants
   }
 
   private func formerOwners(_ roles: [RoleSyntax], action: String, _ longer: String) throws(SQLError) -> Set<RoleID> {
@@ -162,7 +166,7 @@ extension TableDescriptor {
   }
 
   /// Of an object in the cluster's catalog: the record of its database.
-  fileprivate var databaseRecord: String {
+  var databaseRecord: String {
     let path = (isSchema ? name : schema).utf8
     return path.firstIndex(of: 0x1f).map { String(decoding: path[..<$0], as: UTF8.self) } ?? DatabaseDescriptor.ownName
   }

@@ -79,7 +79,8 @@ extension Definer {
       guard !object.isBuiltInRole else {
         throw SQLError("2BP01", "cannot drop role \(name) because it is required by the database system")
       }
-      let dependents = dependents(ofRole: object.id)
+      let ofLargeObjects = try await LargeObjectDefiner(definer: self).dependents(ofRole: object.id)
+      let dependents = dependents(ofRole: object.id) + ofLargeObjects
       guard dependents.isEmpty else {
         throw SQLError(
           "2BP01", "role \"\(name)\" cannot be dropped because some objects depend on it",

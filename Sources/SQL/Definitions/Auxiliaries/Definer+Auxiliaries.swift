@@ -7,7 +7,8 @@ import Schema
 import Syntax
 import Values
 
-/// What the statements about text search objects, operators, casts, publications, subscriptions and statistics objects have in common.
+/// What the statements about text search objects, operators, casts, publications, subscriptions, statistics objects and event triggers
+/// have in common.
 extension Definer {
   func define(_ syntax: AuxiliarySyntax) async throws(SQLError) {
     switch syntax {
@@ -30,6 +31,7 @@ extension Definer {
       try requireFree(own, in: "pg_catalog")
       try await changes.change(.createObject(TableDescriptor(own, schema: "pg_catalog")))
     case .createStatistics(let syntax): try await create(syntax)
+    case .createEventTrigger(let syntax): try await create(syntax)
     case .change(let name, let change):
       guard let object = try await auxiliary(name, ifExists: false) else { return }
       try rights.requireOwnership(of: shown(object))
@@ -82,6 +84,7 @@ extension Definer {
   private func auxiliary(_ name: AuxiliarySyntax.Name) throws(SQLError) -> TableDescriptor {
     if name.kind == .publication { return try publication(named: name.names.last ?? "") }
     if name.kind == .subscription { return try subscription(named: name.names.last ?? "") }
+    if name.kind == .eventTrigger { return try eventTrigger(named: name.names.last ?? "") }
     let context = bindingContext()
     try context.requireUsage(ofSchema: name.names.dropLast().last)
     if name.kind == .statistics {
@@ -119,6 +122,7 @@ extension Definer {
     case .owner(let role):
       try requireOwner(try self.role(role).id, ofPublication: object)
       try requireOwner(try self.role(role).id, ofSubscription: object)
+      try requireOwner(try self.role(role).id, ofEventTrigger: object)
       return try await store(try await owned(object, by: role), by: command)
     case .comment(let text): return try await schemaChanges(command).redefine(object.id) { $0.comments[.whole] = text }
     case .rename(let name) where own.kind == .publication:
@@ -127,6 +131,13 @@ extension Definer {
     case .rename(let name) where own.kind == .subscription:
       try requireFree(subscription: name)
       own.name = name
+    case .rename(let name) where own.kind == .eventTrigger:
+      try requireFree(eventTrigger: name)
+      own.name = name
+    case .firing(let firing):
+      guard var trigger = object.eventTrigger else { return }
+      trigger.firing = firing
+      own.definition = .eventTrigger(trigger)
     case .rename(let name):
       own.name = name
       try requireCreation(in: schema)

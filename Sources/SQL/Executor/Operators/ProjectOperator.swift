@@ -95,6 +95,8 @@ final class ProjectOperator: Operator {
   private var rowCount = 0
   /// The error of a row, while the caller gets the rows before it.
   private var failure: SQLError?
+  /// Of one step.
+  var stepRowsMax = Int.max
 
   /// A step ends behind the row with which it has so much.
   private static let stepBytesMax = 1 << 20
@@ -130,6 +132,12 @@ final class ProjectOperator: Operator {
     return .end
   }
 
+  /// Takes the first rows of its input, and computes nothing for them.
+  func readAhead() async throws(SQLError) {
+    precondition(rowCount == 0 && waiting.isEmpty, "a projection reads ahead behind its first rows")
+    waiting = RowQueue(try await input.nextRows() ?? [])
+  }
+
   private func projectWaiting() throws(SQLError) -> [Row] {
     if run.tablet == nil, rowCount < Self.foldedRowsMin, rowCount + waiting.count >= Self.foldedRowsMin {
       projection = projection.folded(context)
@@ -140,7 +148,8 @@ final class ProjectOperator: Operator {
     let count = waiting.count
     rows.reserveCapacity(min(count, 64))
     do throws(SQLError) {
-      while rows.count < remaining, bytes < Self.stepBytesMax, count - waiting.count < Batch.usualCount,
+      while rows.count < min(remaining, stepRowsMax), bytes < Self.stepBytesMax,
+        count - waiting.count < Batch.usualCount,
         let row = waiting.next()
       {
         guard try projection.admits(row, context) else { continue }

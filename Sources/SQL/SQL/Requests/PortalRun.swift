@@ -1,6 +1,7 @@
 import Executor
 import Plan
 import SessionState
+import Syntax
 import Values
 
 /// Starts a portal's statement and sends its rows, for an Execute or for one statement of a simple query.
@@ -42,12 +43,22 @@ final class PortalRun {
 
   func begin(_ session: isolated SQLSession) throws(SQLError) -> Wait? {
     try session.requireNotFailed(portal.statement)
+    if session.transaction?.hasUnwrittenBytes == true, !commitsOrRollsBack {
+      return Wait { () throws(SQLError) in
+        try await LargeObjectCall.flush(in: session)
+        return try self.begin(session)
+      }
+    }
     if let rows = portal.rows { return try beginSending(rows, session) }
     portal.isStarted = true
     guard session.mustWait(toPlan: portal.statement) else { return try start(as: nil, session) }
     return Wait { () throws(SQLError) in
       try self.start(as: try await session.awaitPlan(of: self.portal.statement), session)
     }
+  }
+
+  private var commitsOrRollsBack: Bool {
+    if case .transaction(let command) = portal.statement.statement.syntax { command.endsFailure } else { false }
   }
 
   // MARK: The statement

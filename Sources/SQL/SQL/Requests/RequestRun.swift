@@ -82,6 +82,10 @@ final class RequestRun: @unchecked Sendable {
       // A block goes on, and its portals with it.
       if session.transaction == nil { session.portals.drop() }
       return session.commitImplicitTransaction()
+    case .functionCall(let call):
+      isAdmitted = false
+      reply = .functionCall(nil)
+      return try FunctionCallRun.begin(call, in: session) { self.reply = .functionCall($0) }
     }
   }
 
@@ -255,7 +259,7 @@ final class RequestRun: @unchecked Sendable {
     case .bind(let bind): session.prepared[commentOf: bind.statement]
     case .describeStatement(let name): session.prepared[commentOf: name]
     case .execute(let name, _, _): (portal ?? session.portals[name])?.comment
-    case .describePortal, .closeStatement, .closePortal, .sync: nil
+    case .describePortal, .closeStatement, .closePortal, .sync, .functionCall: nil
     }
   }
 }
@@ -264,7 +268,7 @@ extension SessionRequest {
   /// Whether it may be the first request of a statement.
   fileprivate var beginsStatement: Bool {
     switch self {
-    case .query, .parse, .bind, .execute: true
+    case .query, .parse, .bind, .execute, .functionCall: true
     case .describeStatement, .describePortal, .closeStatement, .closePortal, .sync: false
     }
   }

@@ -19,6 +19,26 @@ package enum SessionRequest: Hashable, Sendable {
   case closePortal(String)
   /// Ends the implicit transaction of the requests since the last one.
   case sync
+  indirect case functionCall(FunctionCallRequest)
+}
+
+package struct FunctionCallRequest: Hashable, Sendable {
+  /// Its OID.
+  package var function: UInt32
+  /// None, one for all arguments, or one for each.
+  package var argumentFormats: [DataFormat]
+  /// Nil is NULL.
+  package var arguments: [ArraySlice<UInt8>?]
+  package var resultFormat: DataFormat
+
+  package init(
+    function: UInt32, argumentFormats: [DataFormat], arguments: [ArraySlice<UInt8>?], resultFormat: DataFormat
+  ) {
+    self.function = function
+    self.argumentFormats = argumentFormats
+    self.arguments = arguments
+    self.resultFormat = resultFormat
+  }
 }
 
 package struct BindRequest: Hashable, Sendable {
@@ -53,6 +73,8 @@ package enum SessionReply: Sendable {
   case describePortal([ResultColumn]?)
   case execute(ExecuteOutcome)
   case sync
+  /// Nil is NULL.
+  case functionCall([UInt8]?)
 }
 
 package enum ExecuteOutcome: Equatable, Sendable {

@@ -283,7 +283,7 @@ final class RoutineFrame {
     guard function.traits.language == .plpgsql else {
       return "SQL function \"\(function.name)\"" + (place.line.map { " statement \($0)" } ?? "")
     }
-    let types = function.parameters.map(\.typeName).joined(separator: ",")
+    let types = function.takesEvent ? "" : function.parameters.map(\.typeName).joined(separator: ",")
     let name = function.name.isEmpty ? "inline_code_block" : "\(SQLText.identifier(function.name))(\(types))"
     return "PL/pgSQL function \(name)" + (place.line.map { " line \($0)" } ?? "")
       + (place.activity.isEmpty ? "" : " " + place.activity)

@@ -16,6 +16,8 @@ final class RoutineState {
   /// The functions that are running and have needed the session, the innermost last.
   var frames: [RoutineFrame] = []
   var triggerDepth = 0
+  /// That of the innermost event trigger that is running.
+  var event: EventTriggerRun.Event?
   /// That of the session, but for the time of `apus_check`.
   var author = StatementAuthor.client
   /// Whether a `RestrictedOperation` is running.

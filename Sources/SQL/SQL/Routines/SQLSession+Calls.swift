@@ -63,8 +63,11 @@ extension SQLSession {
   {
     let function = routine.function
     var results: [Datum] = []
-    if let builtIn = ReplicationFunction(routine.id) {
-      let cursor = try await rows(of: builtIn, routine, arguments) { [$0] }.reader
+    if let builtIn = SessionRoutine(routine.id) {
+      let kept = try await rows(of: builtIn, routine, arguments, from: caller) { [$0] }
+      // The limit for sets is not meant for one large value.
+      if !function.returnsSet, case .memory(let rows) = kept { return rows.first?.first ?? .null }
+      let cursor = kept.reader
       results = try await executor(parameters: []).all(of: cursor, "A set in the select list").map { $0[0] }
     } else {
       let frame = try await call(routine, arguments, from: caller, mayEndTransaction: false, sink: sink) {
@@ -94,7 +97,9 @@ extension SQLSession {
     of routine: RoutineCall, _ arguments: Row, from caller: CallingStatement, mayEndTransaction: Bool,
     sink: any ResultSink, _ make: @escaping (Datum) -> Row
   ) async throws(SQLError) -> KeptRows {
-    if let builtIn = ReplicationFunction(routine.id) { return try await rows(of: builtIn, routine, arguments, make) }
+    if let builtIn = SessionRoutine(routine.id) {
+      return try await rows(of: builtIn, routine, arguments, from: caller, make)
+    }
     let frame = try await call(routine, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink) {
       guard routine.function.returnsSet else { return }
       var limits = self.executor(parameters: []).limits
@@ -104,6 +109,26 @@ extension SQLSession {
     }
     guard routine.function.returnsSet else { return .memory([make(frame?.result ?? .null)]) }
     return try await frame?.keeper?.finish() ?? .memory([])
+  }
+
+  private func rows(
+    of builtIn: SessionRoutine, _ routine: RoutineCall, _ arguments: Row, from caller: CallingStatement,
+    _ make: @escaping (Datum) -> Row
+  )
+    async throws(SQLError) -> KeptRows
+  {
+    switch builtIn {
+    case .replication(let function): return try await rows(of: function, routine, arguments, make)
+    case .largeObject(let function):
+      if arguments.contains(where: \.isNull) { return .memory([make(.null)]) }
+      let value = try await LargeObjectCall.value(
+        of: function, arguments, as: rights(in: routine.caller), from: caller, in: self)
+      return .memory([make(value)])
+    case .event(let function):
+      let fields = routine.function.columns.map { RecordValue.Field(name: $0.name, type: $0.type) }
+      return .memory(
+        try EventTriggerRun.rows(of: function, in: self).map { make(.record(RecordValue($0, fields: fields))) })
+    }
   }
 
   /// Whether the `CALL` or `DO` that is starting may commit and roll back. One that is replayed did neither the first time.

@@ -36,7 +36,7 @@ extension BoundStatement {
     return values
   }
 
-  private static func value(
+  static func value(
     _ bytes: ArraySlice<UInt8>?, _ type: SQLType, _ format: DataFormat, _ settings: FormatSettings,
     _ encoding: ClientEncoding, _ now: Int64
   ) throws(SQLError) -> Datum {

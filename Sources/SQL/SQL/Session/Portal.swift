@@ -222,6 +222,7 @@ final class PortalRows {
   private func next(_ count: Int) async throws(SQLError) -> [Row]? {
     try await runQuery { () throws(SQLError) in
       (cursor as? LockingCursor)?.willFetch(count)
+      (cursor as? LazyCursor)?.willFetch(count)
       return try await cursor?.nextRows()
     }
   }

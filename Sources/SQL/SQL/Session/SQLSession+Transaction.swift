@@ -40,6 +40,7 @@ extension SQLSession {
   private func commitData(of ending: SessionTransaction) async throws(SQLError) -> UInt64? {
     var held: [Portal] = []
     do throws(SQLError) {
+      if ending.hasUnwrittenBytes { try await LargeObjectCall.flush(in: self) }
       if ending.hasDeferredEvents { try await runDeferredAtCommit() }
       if portals.wantToBeHeld { held = try await portals.hold() }
       if commitGuard != nil, !ending.channels.isEmpty { try beginData() }
@@ -171,13 +172,14 @@ extension SQLSession {
   }
 
   /// - Throws: 25P02 for anything but the end of a failed block.
-  func requireNotFailed(_ statement: CachedStatement) throws(SQLError) {
+  /// - Parameter statement: nil for a FunctionCall message.
+  func requireNotFailed(_ statement: CachedStatement?) throws(SQLError) {
     if let loss {
       _ = registry.signal(.terminate, to: facts.processID)
       throw loss
     }
-    guard transaction?.phase == .failed, !statement.isEmpty else { return }
-    if case .transaction(let command) = statement.statement.syntax, command.endsFailure { return }
+    guard transaction?.phase == .failed, statement?.isEmpty != true else { return }
+    if case .transaction(let command)? = statement?.statement.syntax, command.endsFailure { return }
     throw Self.abortedTransaction
   }
 
@@ -349,7 +351,7 @@ extension SQLSession {
 
 extension TransactionSyntax {
   /// Whether it is obeyed in a failed block.
-  fileprivate var endsFailure: Bool {
+  var endsFailure: Bool {
     switch self {
     case .commit, .rollback, .rollbackTo, .twoPhase("PREPARE TRANSACTION"): true
     case .begin, .savepoint, .release, .twoPhase: false

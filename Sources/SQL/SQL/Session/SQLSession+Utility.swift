@@ -33,7 +33,9 @@ extension SQLSession {
       let function = settings.function
       defer { settings.function = function }
       admission?.queryLoop.moveToBackground()
-      let tag = try await definer(execution, sink: sink).define(syntax)
+      let tag = try await EventTriggerRun.around(execution.statement.statement, in: self, sink: sink) {
+        () async throws(SQLError) in try await definer(execution, sink: sink).define(syntax)
+      }
       if !place.isPart {
         limits.audit?(facts.user, facts.database, tag, SQLParser.redacted(execution.statement.statement.text))
       }

@@ -71,7 +71,7 @@ extension SQLSession {
     case .query(let sql), .parse(_, let sql, _): messageCame(sql)
     case .bind(let bind): messageCame(prepared[bind.statement]?.text ?? "")
     case .execute(let name, _, _): messageCame(portals[name]?.clientText ?? "")
-    case .describeStatement, .describePortal, .closeStatement, .closePortal, .sync: break
+    case .describeStatement, .describePortal, .closeStatement, .closePortal, .sync, .functionCall: break
     }
     // A timeout must not keep a client from ending its transaction.
     let timeout = rank == .new ? UInt64(settings.statementTimeoutMilliseconds) : 0

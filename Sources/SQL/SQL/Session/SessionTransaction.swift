@@ -105,6 +105,8 @@ final class SessionTransaction {
   /// Rows that it has written or deleted, for the tables' statistics.
   var rowsChanged: SmallDictionary<TableID, RowChanges> = [:]
   var statistics: OwnStatistics?
+  /// Made by its first call of a function of large objects.
+  var largeObjects: OpenLargeObjects?
 
   init(startTime: Int64, startNanoseconds: UInt64, settingsBefore: Settings) {
     self.startTime = startTime
@@ -132,6 +134,7 @@ final class SessionTransaction {
   func fail() {
     precondition(phase == .block, "a transaction that is \(phase) waits for its ROLLBACK")
     phase = .failed
+    largeObjects?.unwritten = nil
   }
 
   /// A commit has failed. That ends a block, so the error rolls all of it back.
@@ -196,6 +199,7 @@ final class SessionTransaction {
   func noteShownID() { hasShownID = true }
 
   var hasDeferredEvents: Bool { deferred?.events.isEmpty == false }
+  var hasUnwrittenBytes: Bool { largeObjects?.unwritten != nil }
   var mayHaveWritten: Bool { writes.begun > 0 }
 
   // MARK: Savepoints
@@ -225,6 +229,7 @@ final class SessionTransaction {
   func release(savepoint index: Int) {
     savepointBytes = savepoints[index].savepointBytes
     savepoints.removeSubrange(index...)
+    largeObjects?.release(savepoint: index)
   }
 
   /// Comes after the rollback of `data`. The savepoint stays.
@@ -237,6 +242,7 @@ final class SessionTransaction {
     statistics = savepoint.statistics
     droppedAtCommit = savepoint.droppedAtCommit
     deferred?.events.rollBack(to: savepoint.deferred)
+    largeObjects?.rollBack(toSavepoint: index)
   }
 
   // MARK: Its id

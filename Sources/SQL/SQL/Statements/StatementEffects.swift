@@ -7,6 +7,7 @@ struct StatementEffects {
   private let deferred: DeferredEvents.Mark
   private let drawCount: Int
   private let ofRoutines: (channels: ChannelChanges, droppedAtCommit: [TableID], settings: Settings)?
+  private var descriptors: [OpenLargeObjects.Descriptor?]?
 
   /// - Parameter runsRoutines: whether the statement calls functions, which may also notify and change settings.
   init(in session: isolated SQLSession, runsRoutines: Bool) {
@@ -14,6 +15,7 @@ struct StatementEffects {
     drawCount = session.recording.draws.count
     if runsRoutines, let transaction = session.transaction {
       ofRoutines = (transaction.channels, transaction.droppedAtCommit, session.settings)
+      descriptors = transaction.largeObjects?.descriptors
     } else {
       ofRoutines = nil
     }
@@ -26,6 +28,7 @@ struct StatementEffects {
       transaction.channels = ofRoutines.channels
       transaction.droppedAtCommit = ofRoutines.droppedAtCommit
       session.settings.restore(ofRoutines.settings)
+      transaction.largeObjects?.restore(descriptors ?? [])
     }
     transaction.deferred?.events.rollBack(to: deferred)
   }

@@ -344,7 +344,7 @@ final class StatementRun {
   /// The attempt lasts until a query has its first rows. A `LockingCursor` has found them, and must not lock them yet.
   private func end(selecting rows: any Operator, _ session: isolated SQLSession) -> Wait? {
     let columns = execution.plan.columns
-    if rows is ListedRows || rows is LockingCursor {
+    if rows is ListedRows || rows is LockingCursor || rows is LazyCursor {
       return end(with: .rows(rows, columns: columns, .select, count: nil), session)
     }
     return Wait { () throws(SQLError) in
@@ -416,6 +416,9 @@ final class StatementRun {
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
   private func open(_ plan: PhysicalQuery, _ session: isolated SQLSession) async throws(SQLError) -> any Operator {
+    if execution.statement.reader == .cursor, LazyCursor.suits(plan) {
+      return try await LazyCursor(plan, execution.executor, on: session.queryLoop)
+    }
     if execution.planned?.isLookup == true {
       let rows = try await execution.executor.open(plan)
       return execution.statement.reader == .client ? try await rows.completed() : rows

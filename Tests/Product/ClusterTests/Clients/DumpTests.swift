@@ -21,6 +21,7 @@ extension ClusterTests {
       arguments: [
         ("partitions", "inserts"), ("partitions", "parallel"), ("partitions", "sections"), ("tables", "clean"),
         ("auxiliaries", "clean"), ("bodies", "plain"), ("publications", "clean"),
+        ("large_objects", "plain"), ("large_objects", "clean"), ("large_objects", "parallel"),
       ])
     func roundTrip(schema: String, form: String) throws {
       let (postgres, apus) = try servers()
@@ -114,12 +115,12 @@ extension ClusterTests {
       arguments: [
         ("CREATE TABLE heir () INHERITS (pg_class)", "inheriting from a system relation"),
         ("CREATE RULE r AS ON INSERT TO t DO NOTHING", "RULE"),
-        ("CREATE FOREIGN TABLE t () SERVER s", "FOREIGN TABLE"), ("SELECT lo_create(1)", "lo_create"),
+        ("CREATE FOREIGN TABLE t () SERVER s", "FOREIGN TABLE"),
         ("CREATE TABLE t (x xml)", "xml"), ("CREATE TABLE t (x polygon)", "polygon"),
         ("CREATE EXTENSION postgis", "postgis"),
         ("CREATE EXTENSION pgagent", "pgagent"),
         ("CREATE DATABASE bytes TEMPLATE template0 ENCODING 'SQL_ASCII'", "sql_ascii"),
-        ("CREATE EVENT TRIGGER e ON sql_drop EXECUTE FUNCTION f()", "EVENT TRIGGER"),
+        ("CREATE EVENT TRIGGER e ON table_rewrite EXECUTE FUNCTION f()", "table_rewrite"),
       ])
     func refused(statement: String, name: String) throws {
       let session = try PostgresConnection(try SharedCluster.running().targets[0])

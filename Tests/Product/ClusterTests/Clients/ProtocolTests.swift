@@ -92,6 +92,58 @@ extension ClusterTests {
       ])
     }
 
+    /// A FunctionCall message with binary arguments.
+    private func call(_ function: UInt32, _ arguments: [UInt8]?..., isBinary: Bool = true) -> Step {
+      var body = Wire.integer(function) + [0, 1, 0, 1, 0, UInt8(arguments.count)]
+      for value in arguments { body += value.map { Wire.integer(UInt32($0.count)) + $0 } ?? Wire.integer(UInt32.max) }
+      return Step(Wire.message("F", body + [0, isBinary ? 1 : 0]))
+    }
+
+    @Test("call the functions of large objects")
+    func functionCalls() throws {
+      let (create, open, close, read, write, seek, unlink): (UInt32, UInt32, UInt32, UInt32, UInt32, UInt32, UInt32) =
+        (715, 952, 953, 954, 955, 956, 964)
+      let object = Wire.integer(UInt32(3_000_000_077))
+      let zero = Wire.integer(UInt32(0))
+      let one = Wire.integer(UInt32(1))
+      let opening = call(open, object, Wire.integer(UInt32(0x20000)))
+      let content = query("SELECT md5(lo_get(b::oid)) FROM t")
+      // The session keeps the bytes of each write but a descriptor's first, until the transaction does something else.
+      let writes = (1...3).map { call(write, zero, [UInt8](repeating: $0, count: 20_000)) }
+      let reads = (1...9).map { _ in call(read, one, Wire.integer(UInt32(15_000))) }
+      var steps = [call(create, object, isBinary: false), opening, call(read, zero, one), call(close, nil)]
+      steps += [
+        query("INSERT INTO t VALUES (1, 3000000077)"), call(close), call(close, zero + [1]), call(4_000_000_000),
+      ]
+      steps += [query("BEGIN"), opening] + writes + [content] + writes + [query("SAVEPOINT s")] + writes
+      steps += [query("ROLLBACK TO s"), content, call(seek, zero, one, zero)] + writes + [call(read, zero, one)]
+      steps += writes + [call(close, one), call(read, zero, one), query("ROLLBACK TO s"), content]
+      steps += [call(open, object, Wire.integer(UInt32(0x40000))), call(seek, zero, zero, zero)] + writes + reads
+      steps += writes + [query("COMMIT"), content, query("BEGIN"), opening] + writes + [query("ROLLBACK"), content]
+      try compare(steps + [call(unlink, object), call(unlink, object)])
+    }
+
+    @Test("call no other function")
+    func otherFunctionCalls() throws {
+      let port = try SharedCluster.running().sqlPort
+      let socket = try session(database: "apus", encoding: "UTF8") { try Wire.Socket(port: port) }
+      let backendProcessID: UInt32 = 2026
+      #expect(answer(of: socket, to: call(backendProcessID)) == [#"E "C0A000""#, #"Z "I""#])
+    }
+
+    @Test("get the volatile output of a cursor's row as of its fetch")
+    func lazyCursors() throws {
+      try compare([
+        query("BEGIN"),
+        query("DECLARE c CURSOR FOR SELECT clock_timestamp() > statement_timestamp() FROM generate_series(1, 5)"),
+        query("DECLARE d CURSOR FOR SELECT clock_timestamp() FROM generate_series(1, 3)"), query("MOVE 2 IN d"),
+        query(
+          "DO $$ DECLARE d refcursor := 'd'; t timestamptz; BEGIN FETCH d INTO t; ASSERT t >= statement_timestamp(); END $$"
+        ),
+        query("FETCH 2 FROM c"), query("FETCH ALL FROM c"), query("ROLLBACK"),
+      ])
+    }
+
     @Test("run portals in parts")
     func portals() throws {
       try compare([

@@ -53,6 +53,15 @@ extension ClusterTests {
       try Self.play("call_collations", on: try Trial(schema: "calls", database: "localized"))
     }
 
+    @Test(
+      "get PostgreSQL's answers where they concern a whole database", arguments: ["large_objects", "event_triggers"])
+    func database(_ name: String) throws {
+      let servers = try Comparison()
+      try servers.prepare(["CREATE DATABASE \(name)"])
+      defer { try? servers.prepare(["DROP DATABASE \(name)"]) }
+      try Self.play(name, on: try Trial(schema: "feature", database: name))
+    }
+
     static func play(_ name: String, on trial: Trial) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
       defer { trial.end() }

@@ -163,7 +163,7 @@ final class Formula {
 
 extension RoutineCall {
   /// Whether it gives one value, by a program.
-  var runsInMachine: Bool { !function.returnsSet && ReplicationFunction(id) == nil }
+  var runsInMachine: Bool { !function.returnsSet && SessionRoutine(id) == nil }
 }
 
 extension Expression {
