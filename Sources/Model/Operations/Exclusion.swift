@@ -75,6 +75,7 @@ package struct Exclusion: Sendable {
   /// - Parameter isNew: whether the constraint is being added.
   /// - Throws: 23P01 for a conflict.
   package func check(_ rows: [Row], isNew: Bool = false, reading read: Reader) async throws(SQLError) {
+    if maker.index.isTemporal { try requirePeriods(in: rows) }
     let all = try subjects(rows)
     for start in stride(from: 0, to: all.count, by: Self.rowsPerLookup) {
       let part = all[start...].prefix(Self.rowsPerLookup)
@@ -88,6 +89,20 @@ package struct Exclusion: Sendable {
           }
         }
       }
+    }
+  }
+
+  /// An empty range overlaps nothing, so it would let a key repeat.
+  private func requirePeriods(in rows: [Row]) throws(SQLError) {
+    guard let position = maker.index.keys.last?.column else { return }
+    let column = table.columns[position]
+    let isEmpty = try FunctionCatalog.resolveFunction("isempty", [column.type]).expression([
+      .column(position, column.type)
+    ])
+    for row in rows where try isEmpty.isTrue(row: row, IndexEntries.context) {
+      throw SQLError(
+        .checkViolation, "empty WITHOUT OVERLAPS value found in column \"\(column.name)\" in relation \"\(table.name)\""
+      )
     }
   }
 

@@ -79,7 +79,9 @@ extension ByteWriter {
     let isFilled = column.readableFrom != .zero
     var marks = (column.isHidden ? ColumnDescriptor.hiddenMark : 0) | (isFilled ? ColumnDescriptor.filledMark : 0)
     if column.isInherited { marks |= ColumnDescriptor.inheritedMark }
-    write(marks | (column.notNullName == nil ? 0 : ColumnDescriptor.notNullNameMark))
+    write(
+      marks | (column.notNullName == nil ? 0 : ColumnDescriptor.notNullNameMark)
+        | (column.isVirtual ? ColumnDescriptor.virtualMark : 0))
     if isFilled { writeFixed(column.readableFrom.rawValue) }
     if let name = column.notNullName { write(name) }
     writeOptional(column.missingValue) { $0.write($1) }
@@ -223,9 +225,12 @@ extension ByteReader {
       id: try readNarrow(), name: try readString(), type: try readSQLType(), isNotNull: try readBool(),
       defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
     let marks = try readByte()
-    let known = ColumnDescriptor.hiddenMark | ColumnDescriptor.filledMark | ColumnDescriptor.notNullNameMark
+    let known =
+      ColumnDescriptor.hiddenMark | ColumnDescriptor.virtualMark | ColumnDescriptor.filledMark
+      | ColumnDescriptor.notNullNameMark
     guard marks & ~(known | ColumnDescriptor.inheritedMark) == 0 else { throw .malformed(what: "column") }
     column.isInherited = marks & ColumnDescriptor.inheritedMark != 0
+    column.isVirtual = marks & ColumnDescriptor.virtualMark != 0
     column.isHidden = marks & ColumnDescriptor.hiddenMark != 0
     if marks & ColumnDescriptor.filledMark != 0 { column.readableFrom = HybridTime(rawValue: try readFixed()) }
     if marks & ColumnDescriptor.notNullNameMark != 0 { column.notNullName = try readString() }
@@ -284,6 +289,7 @@ extension ColumnDescriptor {
   fileprivate static let hiddenMark: UInt8 = 1
   fileprivate static let filledMark: UInt8 = 2
   fileprivate static let inheritedMark: UInt8 = 4
+  fileprivate static let virtualMark: UInt8 = 32
   fileprivate static let notNullNameMark: UInt8 = 64
 }
 

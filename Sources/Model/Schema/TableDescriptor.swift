@@ -285,6 +285,8 @@ package struct ColumnDescriptor: Sendable {
   package var isNotNull: Bool
   /// The name of its `NOT NULL` constraint in dialect 18; nil for the one that follows from the names of table and column.
   package var notNullName: String?
+  /// Of a generated column that is declared `VIRTUAL`. Its values are stored all the same.
+  package var isVirtual = false
   /// Evaluated at the gateway for rows that give no value. Has no column references.
   package var defaultValue: DefaultValue?
   /// The row id of a table without a primary key, filled by the gateway, or a column that was dropped: not shown.

@@ -25,7 +25,7 @@ extension AlterationSyntax {
       case .check, .foreignKey: .addOther
       default: .addIndex
       }
-    case .addIdentity: .addOther
+    case .addIdentity, .setExpression: .addOther
     case .setTrait, .enableTrigger: .rest
     case .validateConstraint, .skipForeignKeys, .setIdentity, .alterConstraint, .changeOwner, .setTablespace, .tune,
       .split, .attachPartition, .detachPartition, .attachIndex, .distribute, .inherit, .noInherit:

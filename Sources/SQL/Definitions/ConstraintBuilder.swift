@@ -74,9 +74,28 @@ struct ConstraintBuilder {
       throw SQLError(.featureNotSupported, "exclusion constraints are not supported on \(kind) tables")
     }
     if let name = constraint.name { try requireFree(name, at: constraint.location) }
-    var new = try index(syntax)
+    var new = try index(constraint.temporalKey.map { key throws(SQLError) in try named(syntax, as: key) } ?? syntax)
     new.deferral = deferral
+    new.method?.isTemporal = constraint.temporalKey != nil
+    new.isPrimaryKey = constraint.temporalKey == .primary
     return new
+  }
+
+  /// The index of a key `WITHOUT OVERLAPS` has the name of any other key's.
+  private func named(_ syntax: CreateIndexSyntax, as key: ConstraintSyntax.TemporalKey) throws(SQLError)
+    -> CreateIndexSyntax
+  {
+    let names = syntax.keys.compactMap(\.expression.columnName)
+    let period = table.columns[try position(of: names.last ?? "", at: nil)]
+    guard period.type.kind.rangeSubtype != nil || period.type.kind.rangeOfParts != nil else {
+      throw SQLError(
+        .datatypeMismatch, "column \"\(period.name)\" in WITHOUT OVERLAPS is not a range or multirange type")
+    }
+    var index = syntax
+    index.name =
+      syntax.name
+      ?? freeName(key == .primary ? [] : names + syntax.includes, key == .primary ? "pkey" : "key", isTaken: isRelation)
+    return index
   }
 
   /// A UNIQUE constraint's index.
@@ -144,6 +163,8 @@ struct ConstraintBuilder {
     if isRelation(new.name), context.catalog.relation(schema: table.schema, name: new.name) == nil {
       throw SQLError(.duplicateTable, "relation \"\(new.name)\" already exists")
     }
+    let read = (new.keys.map(\.expression) + [new.predicate?.expression].compactMap { $0 }).flatMap(\.columnsUsed)
+    for position in read + new.includes { try table.columns[position].requireStored(for: "an index") }
     var new = new
     try ledByPartition(&new)
     if table.partitioning != nil {
@@ -278,6 +299,7 @@ struct ConstraintBuilder {
     for (column, position) in zip(columns, positions) {
       try table.columns[column].requireReferable(to: referenced.columns[position], by: name, at: constraint.location)
     }
+    for position in columns { try table.columns[position].requireStored(for: "a foreign key") }
     if columns.contains(where: { table.columns[$0].isGenerated }) {
       let setting: [ReferentialAction] = [.setNull, .setDefault]
       let event =
@@ -467,5 +489,14 @@ extension PrimaryKey {
       return position
     }
     return catalog.clusterVersion < ClusterVersion.applications ? self : key
+  }
+}
+
+extension ColumnDescriptor {
+  /// - Throws: 0A000 for a virtual column, as PostgreSQL could not restore such a definition.
+  func requireStored(for user: String) throws(SQLError) {
+    if isVirtual {
+      throw .unsupported("\(user) on the virtual generated column \"\(name)\"", hint: "Declare it STORED.")
+    }
   }
 }

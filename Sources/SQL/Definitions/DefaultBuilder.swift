@@ -106,8 +106,12 @@ struct DefaultBuilder {
           detail: "A generated column cannot reference another generated column.", at: syntax.location)
       }
     }
+    let stored = binder.stored(bound)
+    if column.isVirtual, column.domain != nil || column.type.ownObject != nil || !stored.recordedFunctions.isEmpty {
+      throw .unsupported("a user's type or function in a virtual generated column", hint: "Declare it STORED.")
+    }
     return .generated(
-      binder.stored(bound), sql: Self.sql(syntax, given, assigned: bound, columns: table.columns.map(\.name), binder))
+      stored, sql: Self.sql(syntax, given, assigned: bound, columns: table.columns.map(\.name), binder))
   }
 }
 

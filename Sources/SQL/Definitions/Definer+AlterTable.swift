@@ -223,6 +223,7 @@ extension Definer {
       try await dropIdentity(name, ifExists: isMissingFine, of: table, changes)
     case .setIdentity(let name, let always, let options):
       try await setIdentity(name, always: always, options, of: table, changes)
+    case .setExpression(let name, let value): try await setExpression(value, of: name, in: table, changes)
     case .dropExpression(let name, let isMissingFine):
       try await dropExpression(name, ifExists: isMissingFine, of: table, changes)
     case .alterConstraint(let name, let deferral): try await alterConstraint(name, deferral, of: table, changes)

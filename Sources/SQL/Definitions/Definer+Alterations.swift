@@ -145,7 +145,15 @@ extension Definer {
           constraint, columns: names, includes: includes, nullsAreEqual: nullsAreEqual, deferral: deferral)
         try await build(new, on: table, isOnly: isOnly, changes)
       case .exclusion(let syntax, let deferral):
-        try await build(try builder.exclusion(constraint, syntax, deferral), on: table, isOnly: isOnly, changes)
+        let new = try builder.exclusion(constraint, syntax, deferral)
+        if new.isPrimaryKey {
+          try table.requireNoPrimaryKey()
+          for position in new.keys.compactMap(\.column) {
+            try await setNotNull(true, table.columns[position].name, of: table, changes)
+          }
+        }
+        try await build(new, on: try changes.table(table.id), isOnly: isOnly, changes)
+      case .notNull: try await NotNullDefiner(definer: self, changes: changes).name(by: constraint, of: table)
       case .check(let condition):
         var check = try builder.check(constraint, condition)
         // A statement on its own may end with its node before it has seen all rows.

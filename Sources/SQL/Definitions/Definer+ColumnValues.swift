@@ -40,15 +40,42 @@ extension Definer {
     // A copy draws for one call of `nextval` after the other, so the numbers of a row would not follow each other.
     guard !callsRoutine, ColumnSource(defaultOf: column).sequences.count == 1,
       var rewrite = await bulkRewrite(of: table, changes)
-    else {
-      let only = changes.catalog.hasChildren(id) ? "ONLY " : ""
-      let name = "\(only)\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
-      return try await changes.rewritingInPlace(id) { () throws(SQLError) in
-        try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column.name)) = DEFAULT")
-      }
-    }
+    else { return try await setToDefault(column.name, in: table, changes) }
     rewrite.completion = maker(of: [:], defaultOf: last, in: table, changes)
     try await rewrite.run()
+  }
+
+  /// `SET EXPRESSION`. Indexes and constraints may read the column, so an `UPDATE` computes it again.
+  func setExpression(_ value: ExpressionSyntax, of name: String, in found: TableDescriptor, _ changes: SchemaChanges)
+    async throws(SQLError)
+  {
+    let table = try await changes.lock(found.id)
+    let position = try table.requirePosition(of: name)
+    guard table.columns[position].isGenerated else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "column \"\(name)\" of relation \"\(table.name)\" is not a generated column")
+    }
+    // The update would change the referring rows, which PostgreSQL only checks.
+    guard
+      !changes.catalog.referencing(table.id).flatMap(\.foreignKeys).contains(where: {
+        $0.referencedTable == table.id && $0.referencedColumns.contains(position)
+      })
+    else { throw .unsupported("SET EXPRESSION for a column that a foreign key refers to") }
+    let generated = try DefaultBuilder(context: bindingContext()).generated(
+      value, for: table.columns[position], of: table)
+    try await changes.redefine(table.id) { $0.columns[position].defaultValue = generated }
+    try await setToDefault(name, in: table, changes)
+  }
+
+  private func setToDefault(_ column: String, in table: TableDescriptor, _ changes: SchemaChanges)
+    async throws(SQLError)
+  {
+    let name =
+      (changes.catalog.hasChildren(table.id) ? "ONLY " : "")
+      + "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
+    try await changes.rewritingInPlace(table.id) { () throws(SQLError) in
+      try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column)) = DEFAULT")
+    }
   }
 
   /// Gives rows new values in some columns at the gateway, where the session runs the routines.

@@ -332,6 +332,7 @@ extension Definer {
     _ name: String, ifExists: Bool, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let column = table.columns[try table.requirePosition(of: name)]
+    try column.requireStored(for: "DROP EXPRESSION")
     guard column.isGenerated else {
       let missing = "column \"\(name)\" of relation \"\(table.name)\" is not a stored generated column"
       guard ifExists else { throw SQLError(.objectNotInPrerequisiteState, missing) }
@@ -399,7 +400,8 @@ extension AlterationSyntax {
     // A serial column comes with a sequence, and rows that are there get values of it.
     case .addColumn(let column, _):
       !column.isSerial && column.constraints.allSatisfy { if case .null = $0.kind { true } else { false } }
-    case .dropColumn, .setDefault, .setNotNull, .setType, .addIdentity, .dropIdentity, .setIdentity, .dropExpression,
+    case .dropColumn, .setDefault, .setNotNull, .setType, .addIdentity, .dropIdentity, .setIdentity, .setExpression,
+      .dropExpression,
       .alterConstraint, .attachPartition, .detachPartition, .attachIndex, .distribute, .inherit, .noInherit:
       false
     }

@@ -79,7 +79,8 @@ struct FunctionBuilder {
     var inner = context
     if !syntax.isStandardBody { inner.enter(FunctionContext(searchPath: function.searchPath)) }
     guard function.traits.language == .sql else {
-      for variable in try Program(function.isEventTrigger ? function.takingEvent : function).variables {
+      let program = try Program(function.isEventTrigger ? function.takingEvent : function, in: context.dialect)
+      for variable in program.variables {
         if case .named(let type) = variable.type { _ = try inner.type(of: variable, named: type, in: function) }
       }
       return function
@@ -150,7 +151,7 @@ struct FunctionBuilder {
     (inner.names, inner.isForDefinition) = (names, true)
     let (statements, columns): ([StatementSyntax], [SQLType]?)
     do throws(SQLError) {
-      _ = try Program(function)
+      _ = try Program(function, in: context.dialect)
       // Only a call gives such a body its types.
       if function.parameters.contains(where: \.type.kind.isPolymorphic) { return [] }
       (statements, columns) = try FunctionBody.bind(function, in: inner)

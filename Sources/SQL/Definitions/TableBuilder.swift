@@ -143,6 +143,7 @@ struct TableBuilder {
       var copied = ColumnDescriptor(
         id: UInt16(columns.count + 1), name: column.name, type: column.type, isNotNull: column.isNotNull,
         defaultValue: nil)
+      copied.isVirtual = column.isVirtual && like.options.contains(.generated)
       copied.notNullName = notNulls.first { $0.table.columns[$0.columns[0]].id == column.id }?.name
       (copied.domain, copied.collation) = (column.domain, column.collation)
       switch column.defaultValue {
@@ -407,6 +408,9 @@ struct TableBuilder {
 
   private mutating func add(_ constraint: ConstraintSyntax, of column: Int?) throws(SQLError) {
     switch constraint.kind {
+    case .exclusion(let index, _) where constraint.temporalKey == .primary:
+      // The rows do not lie in that key, either.
+      try add(ConstraintSyntax(.deferrablePrimaryKey(index.keys.compactMap(\.expression.columnName), .never)), of: nil)
     case .null, .timing, .check, .unique, .foreignKey, .exclusion: break
     case .usingIndex:
       throw SQLError(.featureNotSupported, "cannot use an existing index in CREATE TABLE", at: constraint.location)
@@ -419,8 +423,13 @@ struct TableBuilder {
           at: constraint.location)
       }
       columns[column].defaultValue = .toBeGenerated
+      columns[column].isVirtual = constraint.isVirtual
     case .notNull:
-      guard let column else { break }
+      guard let column = column ?? columns.firstIndex(where: { $0.name == constraint.column }) else {
+        throw SQLError(
+          .undefinedColumn, "column \"\(constraint.column ?? "")\" of relation \"\(tableName)\" does not exist",
+          at: constraint.location)
+      }
       columns[column].isNotNull = true
       if let name = constraint.name, context.dialect >= .postgres18 { try nameNotNull(of: column, name) }
     case .defaultValue(let value): if let column { try setDefault(value, of: column, at: constraint.location) }
@@ -528,6 +537,7 @@ struct TableBuilder {
       do {
         try KeyEncoder.requireOrder(of: columns[position].type)
       } catch { throw error.at(location) }
+      try columns[position].requireStored(for: "a primary key")
       let order = index < orders.count ? orders[index] : .unspecified
       let isHashed = order == .hash || (isSpread && order == .unspecified && index == 0)
       if isHashed {

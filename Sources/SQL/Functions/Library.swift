@@ -7,7 +7,7 @@ package func makeLibrary() -> FunctionLibrary {
   library.signatures = [
     BuiltinFunction.ofExtensions, BuiltinFunction.ofJSONRecords, BuiltinFunction.ofPasswords,
     SearchExtensions.functions,
-    BuiltinFunction.ofFuzzyMatching,
+    BuiltinFunction.ofFuzzyMatching, BuiltinFunction.ofSQLJSON,
     CipherFunction.all.map(\.signature),
     CaselessBytes.functions, Distances.functions,
   ].flatMap { $0 }
@@ -24,6 +24,7 @@ package func makeLibrary() -> FunctionLibrary {
   library.defineDateTimeOperators()
   library.defineDateTimeFunctions()
   library.defineJSONFunctions()
+  library.defineSQLJSON()
   library.defineNetworkFunctions()
   library.defineAddressArithmetic()
   library.defineZonedTimeFunctions()

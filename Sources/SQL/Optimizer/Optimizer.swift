@@ -85,13 +85,14 @@ final class Optimizer {
       table: bound.table, command: bound.command, search: planned(bound.search), width: bound.width, clauses: [])
     plan.isJoined = bound.isJoined
     plan.continuesBody = bound.continuesBody
+    plan.sourceMark = bound.sourceMark
     plan.conditions = bound.conditions
     plan.foundColumns = bound.foundColumns
     plan.fixedValues = bound.fixedValues
     plan.subqueries = planned(bound.subqueries, where: given.equalities)
     plan.clauses = bound.clauses.map { own in
       var clause = PhysicalChange.Clause(own.action)
-      clause.isMatched = own.isMatched
+      clause.match = own.match
       clause.condition = own.condition
       clause.checks = planned(own.checks)
       return clause
@@ -107,7 +108,9 @@ final class Optimizer {
   }
 
   private func planned(_ returning: BoundReturning?, where equalities: [Expression] = []) -> PhysicalReturning? {
-    returning.map { Returning($0.expressions, subqueries: planned($0.subqueries, where: equalities)) }
+    returning.map {
+      Returning($0.expressions, subqueries: planned($0.subqueries, where: equalities), readsVersions: $0.readsVersions)
+    }
   }
 
   /// The subqueries of a write's own expressions, which run for one row after the other.

@@ -8,9 +8,14 @@ package struct Returning<Query: QueryForm>: Sendable {
   /// Over the row as it is stored, or as it was before a delete. The columns of other relations stand behind it.
   package var expressions: [Expression]
   package var subqueries: [SubqueryPlan<Query>]
+  /// Whether the row goes on with the table's columns before the change, those after it, and the name of the command. A version that
+  /// does not exist is all NULL.
+  package var readsVersions: Bool
 
-  package init(_ expressions: [Expression], subqueries: [SubqueryPlan<Query>]) {
-    (self.expressions, self.subqueries) = (expressions, subqueries)
+  package init(_ expressions: [Expression], subqueries: [SubqueryPlan<Query>], readsVersions: Bool = false) {
+    self.expressions = expressions
+    self.subqueries = subqueries
+    self.readsVersions = readsVersions
   }
 }
 
@@ -48,7 +53,7 @@ package struct InsertPlan<Query: QueryForm>: Sendable {
 
   /// Whether a tablet's leader can do all that follows once the rows are made and have passed their policies.
   package var fitsLeader: Bool {
-    guard case .fail = onConflict, !table.hasOwnDependents else { return false }
+    guard case .fail = onConflict, !table.hasOwnDependents, returning?.readsVersions != true else { return false }
     return updateMark == nil && returning?.subqueries.isEmpty != false && checks.allSatisfy { $0.subject == .proposed }
   }
 }
@@ -57,7 +62,7 @@ package struct InsertPlan<Query: QueryForm>: Sendable {
 package struct ChangePlan<Query: QueryForm>: Sendable {
   /// Its expressions are over the row of `search`.
   package struct Clause: Sendable {
-    package var isMatched = true
+    package var match = MergeMatch.both
     package var condition: Expression?
     package var action: ChangeAction
     package var checks: [RowCheck<Query>] = []
@@ -72,6 +77,8 @@ package struct ChangePlan<Query: QueryForm>: Sendable {
   package var search: Query
   /// How many columns the relations have.
   package var width: Int
+  /// Of a MERGE that keeps the table's rows without a partner: a column that is NULL only in these.
+  package var sourceMark: Int?
   /// Whether the search may find a row of the table several times.
   package var isJoined = false
   /// What a row that has changed since the search must still meet, in this order: policies and views, then the statement's condition.

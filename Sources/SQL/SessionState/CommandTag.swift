@@ -2,7 +2,7 @@ import Values
 
 /// How a command names itself when it is done.
 package enum CommandTag {
-  case select, insert, update, delete, show, explain, fetch, call
+  case select, insert, update, delete, merge, show, explain, fetch, call
 
   /// The number of rows at the end of a tag; 0 where it has none.
   package static func count(in tag: String) -> Int {
@@ -23,6 +23,7 @@ package enum CommandTag {
     case .insert: "INSERT 0 \(count)"
     case .update: "UPDATE \(count)"
     case .delete: "DELETE \(count)"
+    case .merge: "MERGE \(count)"
     case .show: "SHOW"
     case .call: "CALL"
     case .explain: "EXPLAIN"

@@ -15,7 +15,7 @@ package struct RowChanges: Sendable {
     case .insert: inserted += count
     case .update: updated += count
     case .delete: deleted += count
-    case .select, .show, .explain, .fetch, .call: break
+    case .select, .merge, .show, .explain, .fetch, .call: break
     }
   }
 

@@ -24,8 +24,10 @@ enum CParser {
     func run() { output = library.parse(bytes) }
   }
 
-  static func tree(of bytes: [UInt8], tokenCount: Int, by library: ParserLibrary) throws(SQLError) -> ParseTree {
-    var text = try library.text(for: bytes)
+  static func tree(
+    of bytes: [UInt8], inserting insertions: [LibraryText.Insertion] = [], tokenCount: Int, by library: ParserLibrary
+  ) throws(SQLError) -> ParseTree {
+    var text = try library.text(for: bytes, inserting: insertions)
     var parsedBytes = 0
     while true {
       let call = Call(library, text.bytes)

@@ -103,6 +103,8 @@ package struct FunctionCallSyntax: Sendable {
   package var window: WindowSyntax?
   /// `AS t (a int, b text)` behind a call in FROM.
   package var columnDefinitions: [JSONRecords.Column] = []
+  /// Set where the call has the name of a function of SQL/JSON, or is `IS JSON`.
+  package var json: JSONSyntax?
   /// The first of its parts that is not supported, as `OVER`.
   package var unsupportedPart: String?
   package var location: Int?

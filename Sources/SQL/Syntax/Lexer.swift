@@ -163,11 +163,15 @@ package struct Lexer {
   }
 
   private mutating func scanNumber() -> Token.Kind {
+    if byte() == UInt8(ascii: "0"), byte(1) >= UInt8(ascii: "A"), "xob".utf8.contains(byte(1) | 0x20) {
+      _ = scanWord()
+      return .number
+    }
     while position < bytes.count {
       let isExponent = byte() == UInt8(ascii: "e") || byte() == UInt8(ascii: "E")
       if Self.isDigit(byte()) || (byte() == UInt8(ascii: ".") && byte(1) != UInt8(ascii: ".")) {
         position += 1
-      } else if isExponent, Self.isDigit(byte(1)) {
+      } else if isExponent || byte() == UInt8(ascii: "_"), Self.isDigit(byte(1)) {
         position += 2
       } else if isExponent, byte(1) == UInt8(ascii: "-") || byte(1) == UInt8(ascii: "+"), Self.isDigit(byte(2)) {
         position += 3
@@ -241,6 +245,11 @@ extension [UInt8] {
     }
     result += self[copied...]
     return String(decoding: result, as: UTF8.self)
+  }
+
+  /// Where a number leaves the spellings of PostgreSQL 15: at the `x` of `0x1F`, or at the `_` of `1_000`.
+  package func laterSpelling(in number: Token) -> Int? {
+    (number.start..<number.end).first { self[$0] >= UInt8(ascii: "A") && self[$0] | 0x20 != UInt8(ascii: "e") }
   }
 
   /// Whether the token is this key word (given in lower case), in any case.

@@ -5,7 +5,7 @@ import Values
 /// PostgreSQL 16 and 17 have key words that are plain names in 15. A stored view with a column `system_user`, or a call of a user's
 /// `json_value`, has to mean the same with every library. So these words are put in quotes. That also turns off the syntax that needs them.
 struct LibraryText {
-  let source: [UInt8]
+  private(set) var source: [UInt8]
   private(set) var bytes: [UInt8]
   /// The offsets in `bytes` of what the source lacks, in ascending order.
   private var insertions: [Int] = []
@@ -20,41 +20,65 @@ struct LibraryText {
     "unconditional",
   ]
 
-  init(unchanged source: [UInt8]) { (self.source, bytes) = (source, source) }
+  /// Text that the source lacks.
+  struct Insertion {
+    /// The order of those at one offset.
+    enum Rank: Comparable {
+      /// It ends the token before it.
+      case tail
+      case between
+      /// It begins the token behind it.
+      case head
+    }
 
-  /// - Throws: 42601 for `0x1f`, `1_000` and `$1a`, as version 15 does. `Lexer` takes each of them for two tokens.
-  init(hidingLaterSyntaxOf source: [UInt8]) throws(SQLError) {
+    var offset: Int
+    var bytes: [UInt8]
+    var rank: Rank
+  }
+
+  init(_ source: [UInt8], inserting added: [Insertion]) {
     self.source = source
-    bytes = []
-    bytes.reserveCapacity(source.count)
-    var lexer = Lexer(source)
-    var previous: Token?
+    bytes = added.isEmpty ? source : []
+    if added.isEmpty { return }
     var copied = 0
-    while let token = lexer.next() {
-      defer { previous = token }
-      guard token.kind == .word else { continue }
-      if let previous, previous.end == token.start, previous.kind == .number || previous.kind == .parameter {
-        let what = previous.kind == .number ? "numeric literal" : "parameter"
-        let junk = String(decoding: source[previous.start...token.start], as: UTF8.self)
-        throw SQLError(.syntaxError, "trailing junk after \(what) at or near \"\(junk)\"", at: previous.start)
-      }
-      let word = String(decoding: source[token.start..<token.end].map(Self.lowercased), as: UTF8.self)
-      guard Self.laterKeyWords.contains(word) else { continue }
-      bytes += source[copied..<token.start]
-      // The blanks keep the quotes apart from those of a neighbour, and from a `U&` before them.
-      insert(" \"")
-      bytes += word.utf8
-      insert("\" ")
-      copied = token.end
+    for insertion in added.sorted(by: { ($0.offset, $0.rank) < ($1.offset, $1.rank) }) {
+      bytes += source[copied..<insertion.offset]
+      insertions += bytes.count..<bytes.count + insertion.bytes.count
+      bytes += insertion.bytes
+      copied = insertion.offset
     }
     bytes += source[copied...]
   }
 
-  private static func lowercased(_ byte: UInt8) -> UInt8 { (0x41...0x5a).contains(byte) ? byte | 0x20 : byte }
-
-  private mutating func insert(_ text: String) {
-    insertions += bytes.count..<bytes.count + text.utf8.count
-    bytes += text.utf8
+  /// - Throws: 42601 for `0x1f`, `1_000` and `$1a`, as version 15 does.
+  init(hidingLaterSyntaxOf source: [UInt8], inserting given: [Insertion]) throws(SQLError) {
+    var lowered = source
+    var added = given
+    var lexer = Lexer(source)
+    var previous: Token?
+    func junk(behind token: Token, through last: Int) -> SQLError {
+      let what = token.kind == .number ? "numeric literal" : "parameter"
+      let junk = String(decoding: source[token.start...last], as: UTF8.self)
+      return SQLError(.syntaxError, "trailing junk after \(what) at or near \"\(junk)\"", at: token.start)
+    }
+    while let token = lexer.next() {
+      defer { previous = token }
+      if token.kind == .number, let later = source.laterSpelling(in: token) {
+        throw junk(behind: token, through: later)
+      }
+      guard token.kind == .word else { continue }
+      if let previous, previous.end == token.start, previous.kind == .number || previous.kind == .parameter {
+        throw junk(behind: previous, through: token.start)
+      }
+      let word = source[token.start..<token.end].map { (0x41...0x5a).contains($0) ? $0 | 0x20 : $0 }
+      guard Self.laterKeyWords.contains(String(decoding: word, as: UTF8.self)) else { continue }
+      lowered.replaceSubrange(token.start..<token.end, with: word)
+      // The blanks keep the quotes apart from those of a neighbour, and from a `U&` before them.
+      added.append(Insertion(offset: token.start, bytes: Array(" \"".utf8), rank: .head))
+      added.append(Insertion(offset: token.end, bytes: Array("\" ".utf8), rank: .tail))
+    }
+    self.init(lowered, inserting: added)
+    self.source = source
   }
 
   /// Stands for the alias of a subquery that has none, where the grammar demands one.

@@ -25,6 +25,8 @@ final class ParseTree {
   /// The values of integer nodes that the JSON leaves out, by entry (`ParseTree+Integers.swift`).
   private(set) var omittedIntegers: [Int: Int] = [:]
   private var databases: [String] = []
+  /// What was taken out of the text before the library read it.
+  var clauses = Clauses()
 
   var root: ParseNode { ParseNode(tree: self, index: 0) }
 
@@ -222,7 +224,11 @@ package struct ParseNode {
     var writing: [UInt8] = []
     for index in index..<Int(entry.next) {
       let part = tree.entries[index]
-      if tree.isName(part, "location") { continue }
+      if tree.isName(part, "location") {
+        let offset = Int(tree.string(part)).map(tree.text.sourceOffset(of:))
+        if let clauses = offset.flatMap(tree.clauses.writing(at:)) { writing += clauses.utf8 }
+        continue
+      }
       writing += tree.bytes[Int(part.nameStart)..<Int(part.nameEnd)]
       // With its size, since where an object ends is not written.
       writing += Array(":\(Int(part.next) - index):".utf8)

@@ -20,7 +20,7 @@ package struct ParserLibrary: Sendable {
 
   package init(parse: @escaping @Sendable ([UInt8]) -> Output) {
     self.parse = parse
-    if case .tree(let json) = parse([]), let tree = ParseTree(json: json, of: LibraryText(unchanged: [])) {
+    if case .tree(let json) = parse([]), let tree = ParseTree(json: json, of: LibraryText([], inserting: [])) {
       version = tree.root.int("version") / 10_000
     } else {
       version = 0
@@ -29,14 +29,14 @@ package struct ParserLibrary: Sendable {
 
   /// What the library has to get for this text, so that it reads it as version 15 does.
   /// - Throws: 0A000 for a library of an unknown version.
-  func text(for source: [UInt8]) throws(SQLError) -> LibraryText {
+  func text(for source: [UInt8], inserting insertions: [LibraryText.Insertion]) throws(SQLError) -> LibraryText {
     let known = Self.knownVersions
     guard known.contains(version) else {
       throw .unsupported(
         "libpg_query \(version)", hint: "Run Apus with a version from \(known.lowerBound) to \(known.upperBound).")
     }
-    if version == 15 { return LibraryText(unchanged: source) }
-    return try LibraryText(hidingLaterSyntaxOf: source)
+    if version == 15 { return LibraryText(source, inserting: insertions) }
+    return try LibraryText(hidingLaterSyntaxOf: source, inserting: insertions)
   }
 
   /// Calls a library's `pg_query_parse` and `pg_query_free_parse_result`.

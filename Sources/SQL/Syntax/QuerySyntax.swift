@@ -32,6 +32,8 @@ package struct SelectSyntax: Sendable {
   package var unsupportedLocation: Int?
   /// The call with a column definition list that this query stands for (`JSONRecords`).
   package var records: (call: FunctionCallSyntax, columns: [JSONRecords.Column])?
+  /// The `JSON_TABLE` that this query stands for.
+  package var jsonTable: JSONTableSyntax?
 
   package init(
     items: [TargetSyntax] = [], from: [FromSyntax] = [], filter: ExpressionSyntax? = nil,
@@ -140,6 +142,12 @@ package struct JoinSyntax: Sendable {
   package var number: Int
 }
 
+extension JoinSyntax {
+  package init(crossing left: FromSyntax, with right: FromSyntax) {
+    self.init(kind: .inner, isNatural: false, using: [], left: left, right: right, columnAliases: [], number: -1)
+  }
+}
+
 package indirect enum FromSyntax: Sendable {
   case relation(RelationSyntax)
   /// Functions side by side: one, or those of ROWS FROM.
@@ -149,6 +157,12 @@ package indirect enum FromSyntax: Sendable {
   case unsupported(String, at: Int?)
 }
 
+/// What `RETURNING WITH (…)` calls a row before and after its change. They are `old` and `new` where it says nothing.
+package struct RowVersionNames: Sendable {
+  package var old: String?
+  package var new: String?
+}
+
 package struct InsertSyntax: Sendable {
   package var relation: RelationSyntax
   package var columns: [TargetSyntax]
@@ -156,6 +170,7 @@ package struct InsertSyntax: Sendable {
   package var source: SelectSyntax?
   package var onConflict: OnConflictSyntax?
   package var returning: [TargetSyntax]
+  package var versionNames = RowVersionNames()
   package var with: WithSyntax?
   package var overriding: Overriding = .none
 
@@ -192,6 +207,7 @@ package struct UpdateSyntax: Sendable {
   package var from: [FromSyntax] = []
   package var filter: ExpressionSyntax?
   package var returning: [TargetSyntax]
+  package var versionNames = RowVersionNames()
   package var with: WithSyntax?
 }
 
@@ -201,6 +217,7 @@ package struct DeleteSyntax: Sendable {
   package var using: [FromSyntax] = []
   package var filter: ExpressionSyntax?
   package var returning: [TargetSyntax]
+  package var versionNames = RowVersionNames()
   package var with: WithSyntax?
 }
 

@@ -29,7 +29,7 @@ package struct ParsedScript: Sendable {
   package var statements: [Statement]
 }
 
-/// SQL text to typed syntax: lexical checks, foreign spellings, PostgreSQL's own parser, then our types.
+/// SQL text to typed syntax: lexical checks, the clauses that its grammar lacks, PostgreSQL's own parser, then our types.
 package enum SQLParser {
   /// The longest statement text, in bytes.
   package static let textBytesMax = 16 << 20
@@ -38,11 +38,12 @@ package enum SQLParser {
 
   /// - Throws: 42601 and its kin with a position in characters; 54000 or 54001 for what is too long or too deep; 22021 for
   ///   a NUL byte.
-  package static func parse(_ text: String) throws(SQLError) -> ParsedScript { try parse(text, by: .linked) }
-
-  package static func parse(_ text: String, by library: ParserLibrary) throws(SQLError) -> ParsedScript {
+  /// - Parameter dialect: a text that an earlier dialect has accepted means the same in the latest one. So only a user's new text needs its own.
+  package static func parse(_ text: String, in dialect: Dialect = .postgres18, by library: ParserLibrary = .linked)
+    throws(SQLError) -> ParsedScript
+  {
     do {
-      return try parseUnlocated(text, by: library)
+      return try parseUnlocated(text, in: dialect, by: library)
     } catch {
       var error = error
       // The parser quotes the word that it has stopped at, which may be a password.
@@ -53,7 +54,9 @@ package enum SQLParser {
     }
   }
 
-  private static func parseUnlocated(_ text: String, by library: ParserLibrary) throws(SQLError) -> ParsedScript {
+  private static func parseUnlocated(_ text: String, in dialect: Dialect, by library: ParserLibrary) throws(SQLError)
+    -> ParsedScript
+  {
     let bytes = Array(text.utf8)
     guard bytes.count <= textBytesMax else {
       throw SQLError(
@@ -64,20 +67,14 @@ package enum SQLParser {
       throw SQLError(.characterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00")
     }
     let (tokens, comments, tokenCount) = try Nesting.tokens(of: bytes)
-    // PostgreSQL's scanner takes quadratic time for runs of comments; it need not see them.
-    var uncommented = bytes
-    for comment in comments { for index in comment { uncommented[index] = UInt8(ascii: " ") } }
-    var rewriter = ShardingRewriter(uncommented, tokens: tokens)
-    try rewriter.rewrite()
-
-    var timeRewriter = SystemTimeRewriter(rewriter.bytes, tokens: tokens)
-    try timeRewriter.rewrite()
-    var tablespaceRewriter = TablespaceRewriter(timeRewriter.bytes, tokens: tokens)
-    try tablespaceRewriter.rewrite()
-    var membershipRewriter = MembershipRewriter(tablespaceRewriter.bytes, tokens: tokens)
-    membershipRewriter.rewrite()
-
-    let tree = try CParser.tree(of: membershipRewriter.bytes, tokenCount: tokenCount, by: library)
+    var clauseReader = ClauseReader(text: EditedText(bytes, tokens: tokens, comments: comments))
+    let uncommented = clauseReader.text.bytes
+    try clauseReader.read(in: dialect)
+    let edited = clauseReader.text
+    let clauses = clauseReader.clauses
+    let tree = try CParser.tree(
+      of: edited.bytes, inserting: edited.insertions, tokenCount: tokenCount + edited.insertedByteCount, by: library)
+    tree.clauses = clauses
     var script = ParsedScript(statements: [])
     let statements = tree.root.list("stmts")
     guard statements.count <= statementCountMax else {
@@ -87,9 +84,7 @@ package enum SQLParser {
       let (offset, length) = (max(0, statement.int("stmt_location")), statement.int("stmt_len"))
       let start = min(tree.text.sourceOffset(of: offset), bytes.count)
       let end = length <= 0 ? bytes.count : min(tree.text.sourceOffset(of: offset + length), bytes.count)
-      var reader = TreeReader(source: bytes, sharding: rewriter.syntax, statementStart: start, statementEnd: end)
-      reader.createsTablespace = tablespaceRewriter.creations.contains { (start..<end).contains($0) }
-      reader.membershipOptions = membershipRewriter.options.filter { (start..<end).contains($0.offset) }
+      var reader = TreeReader(source: bytes, clauses: clauses, statementStart: start, statementEnd: end)
       guard let node = statement["stmt"] else { continue }
       var syntax = try reader.statement(node)
       if let clause = node.unreadClause { syntax = .unsupported(clause, hint: "Leave it out.") }
@@ -110,7 +105,7 @@ package enum SQLParser {
       let own = String(decoding: bytes[start..<end].drop(while: isBlank), as: UTF8.self)
       var parsed = ParsedScript.Statement(
         syntax: syntax, text: own, parameterCount: reader.parameterCount,
-        readTime: try timeRewriter.readTime(of: syntax, in: start..<end))
+        readTime: try clauses.readTime(of: syntax, in: start..<end))
       parsed.databases = tree.takeDatabases()
       script.statements.append(parsed)
     }
@@ -127,7 +122,7 @@ package enum SQLParser {
     let word = Array("VALUES".utf8)
     padded.replaceSubrange(range.lowerBound - word.count..<range.lowerBound, with: word)
     let tree = try CParser.tree(of: padded, tokenCount: min(range.count, Nesting.tokenCountMax), by: library)
-    var reader = TreeReader(source: padded, sharding: ShardingSyntax(), statementStart: 0, statementEnd: bytes.count)
+    var reader = TreeReader(source: padded, clauses: Clauses(), statementStart: 0, statementEnd: bytes.count)
     guard let node = tree.root.list("stmts").first?["stmt"], case .select(let select) = try reader.statement(node)
     else { throw SQLError(.syntaxError, "SPLIT AT VALUES needs rows of constants", position: range.lowerBound + 1) }
     return select.values

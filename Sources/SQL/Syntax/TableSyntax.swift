@@ -71,6 +71,8 @@ package struct ColumnSyntax: Sendable {
 }
 
 package struct ConstraintSyntax: Sendable {
+  package enum TemporalKey: Sendable { case primary, unique }
+
   package indirect enum Kind: Sendable {
     case null
     case notNull
@@ -86,7 +88,7 @@ package struct ConstraintSyntax: Sendable {
     /// `UNIQUE USING INDEX i`, or `PRIMARY KEY USING INDEX i`.
     case usingIndex(String, isPrimaryKey: Bool, ConstraintDeferral)
     case identity(always: Bool, [OptionSyntax])
-    /// `GENERATED ALWAYS AS (…) STORED`.
+    /// `GENERATED ALWAYS AS (…)`.
     case generated(ExpressionSyntax)
     /// Columns are empty for a column's own constraint.
     case unique([String], includes: [String], nullsAreEqual: Bool, ConstraintDeferral)
@@ -106,6 +108,12 @@ package struct ConstraintSyntax: Sendable {
   package var skipsValidation = false
   /// `NO INHERIT`, of a check.
   package var isUninherited = false
+  /// Of a `NOT NULL` that stands with no column.
+  package var column: String?
+  /// Of a generated column.
+  package var isVirtual = false
+  /// Set for the exclusion constraint that a key `WITHOUT OVERLAPS` stands for.
+  package var temporalKey: TemporalKey?
   /// `USING INDEX TABLESPACE`.
   package var tablespace: String?
 }
@@ -179,6 +187,7 @@ package enum AlterationSyntax: Sendable {
   case dropIdentity(column: String, ifExists: Bool)
   /// `SET GENERATED …`, `SET INCREMENT …`, `RESTART`; `always` is nil where it is not said.
   case setIdentity(column: String, always: Bool?, [OptionSyntax])
+  case setExpression(column: String, ExpressionSyntax)
   case dropExpression(column: String, ifExists: Bool)
   case alterConstraint(String, ConstraintDeferral)
   case setTrait(TraitSyntax)

@@ -215,6 +215,11 @@ extension TreeReader {
         return .unsupported("this form of ALTER TABLE (\(form))", hint: nil)
       }
       if case .tune = alteration { command.skip() }
+      // The constraint itself only gives the name.
+      if case .addConstraint(let constraint) = alteration, let column = constraint.column {
+        alterations.append(.setNotNull(column: column, true))
+        if constraint.name == nil { continue }
+      }
       alterations.append(alteration)
     }
     return .alterTable(type, relation(body["relation"]), alterations, ifExists: body.bool("missing_ok"))
@@ -245,7 +250,10 @@ extension TreeReader {
     case "AT_EnableTrigUser": return .enableTrigger(nil, .origin)
     case "AT_DisableTrigUser": return .enableTrigger(nil, .disabled)
     case "AT_DropColumn": return .dropColumn(name, ifExists: isMissingFine, cascade: isCascade(command))
-    case "AT_ColumnDefault": return .setDefault(column: name, try optional(definition))
+    case "AT_ColumnDefault":
+      let value = try optional(definition)
+      return ClauseMark.expression.argument(in: value).map { .setExpression(column: name, $0) }
+        ?? .setDefault(column: name, value)
     case "AT_SetNotNull": return .setNotNull(column: name, true)
     case "AT_DropNotNull": return .setNotNull(column: name, false)
     case "AT_AlterColumnType":
@@ -284,7 +292,8 @@ extension TreeReader {
       return .detachPartition(relation(partition["name"]), isConcurrent: partition.bool("concurrent"))
     // What the rewriter has put in the place of SPLIT. Every table is logged.
     case "AT_SetLogged":
-      return sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) } ?? .tune(column: nil)
+      return clauses.sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) }
+        ?? .tune(column: nil)
     case "AT_SetStatistics", "AT_SetStorage", "AT_SetCompression": return .tune(column: name.isEmpty ? nil : name)
     case "AT_ClusterOn", "AT_DropCluster", "AT_DropOids", "AT_SetUnLogged": return .tune(column: nil)
     case "AT_SetAccessMethod":

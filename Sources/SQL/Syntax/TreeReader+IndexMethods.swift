@@ -28,6 +28,22 @@ extension TreeReader {
   }
 
   /// The index of an `EXCLUDE` constraint.
+  /// `(a, b WITHOUT OVERLAPS)` is `EXCLUDE USING gist (a WITH =, b WITH &&)`.
+  func temporalIndex(_ body: ParseNode) throws(SQLError) -> CreateIndexSyntax {
+    let names = body.names("keys").dropLast()
+    guard names.count > 1 else {
+      throw SQLError(.syntaxError, "constraint using WITHOUT OVERLAPS needs at least two columns", at: body.location)
+    }
+    let keys = names.indices.map { place in
+      IndexKeySyntax(
+        expression: .column([names[place]], at: nil), isDescending: false, isHashed: false,
+        exclusionOperator: place == names.count - 1 ? "&&" : "=")
+    }
+    return CreateIndexSyntax(
+      name: body.string("conname"), relation: RelationSyntax(name: ""), keys: keys, includes: body.names("including"),
+      isUnique: false, nullsAreEqual: false, ifNotExists: false, tablespace: body.string("indexspace"), method: .gist)
+  }
+
   mutating func exclusion(_ body: ParseNode) throws(SQLError) -> CreateIndexSyntax {
     var index = CreateIndexSyntax(
       name: body.string("conname"), relation: RelationSyntax(name: ""), keys: [], includes: body.names("including"),

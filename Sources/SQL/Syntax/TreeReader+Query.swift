@@ -214,6 +214,13 @@ extension TreeReader {
         guard let call = parts.first else { return .unsupported("this function in FROM", at: nil) }
         functions.append(try expression(call))
       }
+      if case .call(let call)? = functions.first, let table = call.location.flatMap({ clauses.jsonTables[$0] }) {
+        guard functions.count == 1, !body.bool("ordinality") else {
+          return .unsupported("this JSON_TABLE", at: call.location)
+        }
+        let query = try JSONTableSyntax(table, call).query()
+        return .subquery(query, alias: name ?? "json_table", columnAliases: columns, isLateral: true)
+      }
       let definitions = body.list("coldeflist").compactMap { $0["ColumnDef"] }
       if !definitions.isEmpty {
         guard case .call(var call)? = functions.first, !body.bool("ordinality") else {
@@ -265,10 +272,15 @@ extension TreeReader {
         location: body.location, number: body.index))
   }
 
+  func versionNames(of returning: [TargetSyntax]) -> RowVersionNames {
+    returning.first?.location.flatMap { clauses.versionNames[$0] } ?? RowVersionNames()
+  }
+
   package mutating func insert(_ body: ParseNode) throws(SQLError) -> InsertSyntax {
     var insert = InsertSyntax(
       relation: relation(body["relation"]), columns: try targets(body.list("cols")), source: nil, onConflict: nil,
       returning: try targets(body.list("returningList")))
+    insert.versionNames = versionNames(of: insert.returning)
     if let clause = body["withClause"] { insert.with = try with(clause) }
     if let source = body["selectStmt"]?["SelectStmt"] { insert.source = try select(source) }
     switch body.string("override") {
@@ -294,6 +306,7 @@ extension TreeReader {
     var update = UpdateSyntax(
       relation: relation(body["relation"]), assignments: try targets(body.list("targetList")),
       filter: try optional(body["whereClause"]), returning: try targets(body.list("returningList")))
+    update.versionNames = versionNames(of: update.returning)
     if let clause = body["withClause"] { update.with = try with(clause) }
     for item in body.list("fromClause") { update.from.append(try fromItem(item)) }
     return update
@@ -303,6 +316,7 @@ extension TreeReader {
     var delete = DeleteSyntax(
       relation: relation(body["relation"]), filter: try optional(body["whereClause"]),
       returning: try targets(body.list("returningList")))
+    delete.versionNames = versionNames(of: delete.returning)
     if let clause = body["withClause"] { delete.with = try with(clause) }
     for item in body.list("usingClause") { delete.using.append(try fromItem(item)) }
     return delete

@@ -66,7 +66,7 @@ extension TreeReader {
       var change = MembershipSyntax(
         roles: granted.map { .named($0.name ?? "") }, members: roles(body.list("grantee_roles")),
         isGrant: isGrant, isAdmin: try namesAdminOption(body), grantor: isGrant ? grantor : nil)
-      for option in membershipOptions {
+      for option in clauses.membershipOptions where holds(option.offset) {
         switch option.name {
         case "admin": (change.isAdmin, change.deniesAdmin) = (option.isOn, !option.isOn)
         case "inherit": change.inherits = option.isOn

@@ -34,7 +34,8 @@ extension TreeReader {
     case "DropStmt": return drop(body)
     case "AlterTableStmt": return try alterTable(body)
     case "CreateTableSpaceStmt": return try createTablespace(body)
-    case "AlterTableSpaceOptionsStmt": return try alterTablespace(body, isCreation: createsTablespace)
+    case "AlterTableSpaceOptionsStmt":
+      return try alterTablespace(body, isCreation: clauses.tablespaceCreations.contains(where: holds))
     case "DropTableSpaceStmt":
       return .tablespace(body.string("tablespacename") ?? "", .drop, ifExists: body.bool("missing_ok"))
     case "CreatedbStmt": return .createDatabase(body.string("dbname") ?? "", options(body.list("options")))

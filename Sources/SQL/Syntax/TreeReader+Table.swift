@@ -23,7 +23,7 @@ extension TreeReader {
       default: throw .unsupported("this element of CREATE TABLE (\(tag))", at: node.location)
       }
     }
-    create.split = sharding.split(in: statementStart...statementEnd)
+    create.split = clauses.sharding.split(in: statementStart...statementEnd)
     if let partitioning = body["partspec"] { create.partitioning = try self.partitioning(partitioning) }
     if let bound = body["partbound"], let parent = body.list("inhRelations").first {
       create.partitionOf = PartitionSyntax(table: relation(parent), bound: try partitionBound(bound))
@@ -110,6 +110,11 @@ extension TreeReader {
     if !["CONSTR_IDENTITY", "CONSTR_EXCLUSION"].contains(body.string("contype") ?? "") {
       skipStorageOptions(body.list("options"))
     }
+    if body.names("keys").last == ClauseMark.period.rawValue {
+      var constraint = made(.exclusion(try temporalIndex(body), deferral(of: body)))
+      constraint.temporalKey = body.string("contype") == "CONSTR_PRIMARY" ? .primary : .unique
+      return constraint
+    }
     switch body.string("contype") {
     case "CONSTR_NULL", nil: return made(.null)
     case "CONSTR_NOTNULL": return made(.notNull)
@@ -118,11 +123,19 @@ extension TreeReader {
       return made(.defaultValue(value))
     case "CONSTR_CHECK":
       guard let condition = try optional(body["raw_expr"]) else { return made(.null) }
-      return made(.check(condition))
+      guard case .column(let names, _)? = ClauseMark.notNull.argument(in: condition) else {
+        return made(.check(condition))
+      }
+      var constraint = made(.notNull)
+      guard !constraint.skipsValidation, !constraint.isUninherited else {
+        throw .unsupported("NOT VALID or NO INHERIT for a NOT NULL constraint", hint: "Use a check.", at: location)
+      }
+      constraint.column = names.last
+      return constraint
     case "CONSTR_PRIMARY":
       if let index = body.string("indexname") { return made(usingIndex(index, body)) }
       let columns = body.names("keys")
-      let orders = columns.isEmpty ? [] : sharding.key(at: location ?? 0)?.orders ?? []
+      let orders = columns.isEmpty ? [] : clauses.sharding.key(at: location ?? 0)?.orders ?? []
       if deferral(of: body) != .never || !globalOptions.isEmpty {
         guard orders.allSatisfy({ $0 == .unspecified }) else {
           throw .unsupported("an order or a hash in a deferrable or global primary key", at: location)
@@ -153,7 +166,10 @@ extension TreeReader {
     case "CONSTR_GENERATED":
       body["generated_when"]?.skip()
       guard let value = try optional(body["raw_expr"]) else { return made(.null) }
-      return made(.generated(value))
+      let virtual = ClauseMark.virtual.argument(in: value)
+      var constraint = made(.generated(virtual ?? value))
+      constraint.isVirtual = virtual != nil
+      return constraint
     case let other: return made(.unsupported(other?.dropFirst("CONSTR_".count).description ?? "this constraint"))
     }
   }
@@ -188,12 +204,12 @@ extension TreeReader {
       isConcurrent: body.bool("concurrent"), tablespace: body.string("tableSpace"))
     (index.method, index.options) = (try indexMethod(body.string("accessMethod")), options(body.list("options")))
     let range = statementStart...statementEnd
-    let isHashed = sharding.indexKeys.first { range.contains($0.offset) }?.isHashed ?? []
+    let isHashed = clauses.sharding.indexKeys.first { range.contains($0.offset) }?.isHashed ?? []
     for (position, node) in body.list("indexParams").enumerated() {
       index.keys.append(try key(node, of: index))
       index.keys[position].isHashed = position < isHashed.count && isHashed[position]
     }
-    index.split = sharding.split(in: range)
+    index.split = clauses.sharding.split(in: range)
     return index
   }
 

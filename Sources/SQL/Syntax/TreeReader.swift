@@ -9,24 +9,23 @@ import Values
 package struct TreeReader {
   /// The text that locations refer to.
   package let source: [UInt8]
-  package let sharding: ShardingSyntax
+  let clauses: Clauses
   let statementStart: Int
   let statementEnd: Int
-  /// The text says CREATE TABLESPACE where the tree says ALTER (`TablespaceRewriter`).
-  var createsTablespace = false
-  /// Those that `MembershipRewriter` has taken out of the statement.
-  var membershipOptions: [MembershipRewriter.Option] = []
   /// Of the subqueries in `FROM` that have no alias.
   var unnamedCount = 0
   package private(set) var parameterCount = 0
   private var depth = 0
 
-  init(source: [UInt8], sharding: ShardingSyntax, statementStart: Int, statementEnd: Int) {
+  init(source: [UInt8], clauses: Clauses, statementStart: Int, statementEnd: Int) {
     self.source = source
-    self.sharding = sharding
+    self.clauses = clauses
     self.statementStart = statementStart
     self.statementEnd = statementEnd
   }
+
+  /// Whether an offset of the text lies in this statement.
+  func holds(_ offset: Int) -> Bool { (statementStart..<statementEnd).contains(offset) }
 
   // MARK: - Expressions
 
@@ -72,6 +71,11 @@ package struct TreeReader {
       default: return .not(operands.first ?? .constant(.null, at: at), at: at)
       }
     case "NullTest":
+      if let json = at.flatMap({ clauses.jsonCalls[$0] }) {
+        // The clauses say whether it is negated.
+        body["nulltesttype"]?.skip()
+        return try json.expression(FunctionCallSyntax(name: [], arguments: [try child(body, "arg")], location: at))
+      }
       return .isNull(try child(body, "arg"), isNegated: body.string("nulltesttype") == "IS_NOT_NULL", at: at)
     case "BooleanTest": return .isBool(try child(body, "arg"), booleanTest(body.string("booltesttype")), at: at)
     case "CaseExpr":
@@ -87,7 +91,10 @@ package struct TreeReader {
       return .extremum(try expressions(body.list("args")), isGreatest: body.string("op") != "IS_LEAST", at: at)
     case "TypeCast":
       return .cast(try child(body, "arg"), typeName(body["typeName"]), at: at)
-    case "FuncCall": return .call(try functionCall(body))
+    case "FuncCall":
+      var call = try functionCall(body)
+      if let at, clauses.localZones.contains(at) { call.arguments.removeFirst() }
+      return try at.flatMap { clauses.jsonCalls[$0] }?.expression(call) ?? .call(call)
     case "SQLValueFunction":
       let name = body.string("op")?.dropFirst("SVFOP_".count) ?? ""
       let typmod = body.int("typmod")

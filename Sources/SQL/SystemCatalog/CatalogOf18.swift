@@ -30,6 +30,7 @@ enum CatalogOf18 {
     "colllocale": { row, _ in row("colliculocale") },
     "datlocale": { row, _ in row("daticulocale") },
     "conenforced": { _, _ in .bool(true) },
+    "conperiod": { row, _ in .bool(!row("conexclop").isNull && (try? row("contype").string()) != "x") },
     "pubgencols": { _, _ in .text("n") },
     "substream": { row, _ in .text((try? row("substream").boolean()) == true ? "t" : "f") },
     "subpasswordrequired": { _, _ in .bool(true) },

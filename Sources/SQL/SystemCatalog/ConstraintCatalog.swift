@@ -115,7 +115,7 @@ enum ConstraintCatalog {
       let names = own.map { _ in "=" }
       return [list(names, other, own), list(names, other, other), list(names, own, own)]
     }
-    guard listed.kind == .exclusion,
+    guard listed.kind == .exclusion || listed.isTemporal,
       let index = catalog.listedIndexes(of: listed.table).first(where: { $0.oid == listed.index })
     else { return [] }
     let names: [String] = index.index?.method?.keys.map { $0.exclusionOperator ?? "=" } ?? []

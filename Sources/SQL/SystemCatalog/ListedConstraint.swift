@@ -26,6 +26,8 @@ package struct ListedConstraint {
     kind == .notNull ? NotNullConstraint.oid(at: columns[0], of: table.id) : table.partIDs[.constraint(name)] ?? 0
   }
 
+  var isTemporal: Bool { table.index(named: name)?.isTemporal == true }
+
   private var parameters: String {
     table.index(named: name)?.isGlobal == true ? " WITH (\(GlobalKey.parameter)='true')" : ""
   }
@@ -39,6 +41,7 @@ package struct ListedConstraint {
       positions.filter(table.columns.indices.contains).map { Deparser.quoted(table.columns[$0].name) }
         .joined(separator: ", ")
     }
+    let key = names(columns, of: table) + (isTemporal ? " WITHOUT OVERLAPS" : "")
     switch kind {
     case .check:
       let condition = condition ?? ""
@@ -47,11 +50,11 @@ package struct ListedConstraint {
     case .notNull: return "NOT NULL \(names(columns, of: table))"
     case .primaryKey:
       let includes = table.index(named: name)?.includes ?? table.primaryKey.includes
-      return "PRIMARY KEY (\(names(columns, of: table)))"
+      return "PRIMARY KEY (\(key))"
         + (includes.isEmpty ? "" : " INCLUDE (\(names(includes, of: table)))") + parameters + deferral.shown
     case .unique:
       let index = table.index(named: name)
-      var text = "UNIQUE \(index?.nullsAreEqual ?? false ? "NULLS NOT DISTINCT " : "")(\(names(columns, of: table)))"
+      var text = "UNIQUE \(index?.nullsAreEqual ?? false ? "NULLS NOT DISTINCT " : "")(\(key))"
       if let index, !index.includes.isEmpty { text += " INCLUDE (\(names(index.includes, of: table)))" }
       return text + parameters + (index?.deferral.shown ?? "")
     case .exclusion:

@@ -23,7 +23,7 @@ package struct ListedIndex {
 
   package var name: String { index?.name ?? table.primaryKey.constraintName }
   package var includes: [Int] { index?.includes ?? table.primaryKey.includes.filter(table.columns.indices.contains) }
-  package var isUnique: Bool { index?.isUnique ?? true }
+  package var isUnique: Bool { index.map { $0.isUnique || $0.isTemporal } ?? true }
   package var isPrimaryKey: Bool { index?.isPrimaryKey ?? true }
 
   package struct Key {

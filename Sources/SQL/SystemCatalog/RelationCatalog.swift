@@ -195,7 +195,7 @@ enum RelationCatalog {
         }
         var (identity, generated) = ("", "")
         if case .identity(let always, _)? = column.defaultValue { identity = always ? "a" : "d" }
-        if case .generated? = column.defaultValue { generated = "s" }
+        if case .generated? = column.defaultValue { generated = column.isVirtual ? "v" : "s" }
         var made = row(
           object.id.rawValue, column.name, column.type, place + 1, isNotNull: column.isNotNull,
           collation: column.collation ?? input.catalog.collation(of: column.domain),

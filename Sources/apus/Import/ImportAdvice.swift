@@ -3,7 +3,7 @@ import PostgresClient
 /// Says why Apus refuses a definition, and how to do without it.
 enum ImportAdvice {
   static let virtualColumns =
-    "Apus has no virtual generated columns. Add the column again as GENERATED ALWAYS AS (…) STORED, or compute it in a view."
+    "Virtual generated columns need a database of dialect 18. Or add the column again as GENERATED ALWAYS AS (…) STORED."
 
   /// By a pattern in the statement. Apus's own error would name a token, or only the first of several.
   private static let features = [

@@ -103,11 +103,6 @@ class Import:
         status, said = self.start(log, *options).wait(600), (self.site.home / f"{log}.log").read_text()
         require(status == 1 and all(said.count(text) == 1 for text in texts), f"{log} has to name {texts} once:\n{said}")
 
-    def refuse_virtual_column(self) -> None:
-        self.sql(self.source, "ALTER TABLE customers ADD twice int GENERATED ALWAYS AS (id * 2)")
-        self.require_refusal("check", [self.address("mover")], "column twice of table public.customers", "customers", "STORED")
-        self.sql(self.source, "ALTER TABLE customers DROP twice")
-
     def refuse_locales_and_intervals(self) -> None:
         for name, locale, finding in (
             ("ruled", "LOCALE_PROVIDER icu ICU_LOCALE 'en' ICU_RULES '&a < g'", "with the rules &a < g"),
@@ -175,7 +170,7 @@ class Import:
         print(f"an import from release {self.release}", flush=True)
         self.start_source()
         if self.release >= 18:
-            self.refuse_virtual_column()
+            self.sql(self.source, "ALTER TABLE customers ADD twice bigint GENERATED ALWAYS AS (id * 2)")
             self.refuse_locales_and_intervals()
         self.copy_under_faults()
         self.migrate_and_finish()

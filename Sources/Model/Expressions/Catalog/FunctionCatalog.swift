@@ -12,7 +12,9 @@ package enum FunctionCatalog {
   }
 
   /// Whether a function or an aggregate exists only in dialect 18.
-  package static func needsDialect18(_ id: FunctionID) -> Bool { tables.onlyOf18.contains(id.withoutLetters) }
+  package static func needsDialect18(_ id: FunctionID) -> Bool {
+    id.isOfSQLJSON || tables.onlyOf18.contains(id.withoutLetters)
+  }
 
   /// Those of an extension whose name no function of `pg_catalog` has. `functions(named:)` leaves them out, since users' functions
   /// may have these names.

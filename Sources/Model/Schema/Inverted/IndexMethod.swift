@@ -26,6 +26,11 @@ package struct IndexMethod: Sendable {
   package var keys: [Key]
   /// The storage parameters, each as `name=value`. Most tune PostgreSQL's pages, and are only shown.
   package var options: [String]
+  /// Whether it keeps a key `WITHOUT OVERLAPS`. That is an exclusion constraint whose last key is a range, and never an empty one.
+  package var isTemporal = false
+
+  /// A bit of the stored kind of terms of each key.
+  fileprivate static let temporalMark: UInt8 = 128
 
   package init(name: Name, keys: [Key], options: [String]) {
     self.name = name
@@ -44,6 +49,7 @@ package struct IndexMethod: Sendable {
 extension IndexDescriptor {
   package var isInverted: Bool { method?.isInverted ?? false }
   package var isExclusion: Bool { method?.isExclusion ?? false }
+  package var isTemporal: Bool { method?.isTemporal ?? false }
 
   /// Of an inverted index: the keys in front of the term. That of a partitioned table has the number of the partition there.
   package var leadingKeyCount: Int { keys.count - (method?.keys.count ?? keys.count) }
@@ -55,7 +61,7 @@ extension ByteWriter {
     writeArray(method.keys) { writer, key in
       writer.writeVarint(UInt64(key.operatorClass))
       writer.writeArray(key.options) { $0.write($1) }
-      writer.write(key.terms.rawValue)
+      writer.write(key.terms.rawValue | (method.isTemporal ? IndexMethod.temporalMark : 0))
       writer.writeOptional(key.exclusionOperator) { $0.write($1) }
     }
     writeArray(method.options) { $0.write($1) }
@@ -66,13 +72,20 @@ extension ByteReader {
   mutating func readIndexMethod() throws(CodingError) -> IndexMethod {
     func text(_ reader: inout Self) throws(CodingError) -> String { try reader.readString() }
     guard let name = IndexMethod.Name(rawValue: try readString()) else { throw .malformed(what: "index method") }
+    var isTemporal = false
     let keys = try readArray { reader throws(CodingError) -> IndexMethod.Key in
       let operatorClass: UInt32 = try reader.readNarrow()
       let options = try reader.readArray(text)
-      guard let terms = TermKind(rawValue: try reader.readByte()) else { throw .malformed(what: "index terms") }
+      let marked = try reader.readByte()
+      isTemporal = marked & IndexMethod.temporalMark != 0
+      guard let terms = TermKind(rawValue: marked & ~IndexMethod.temporalMark) else {
+        throw .malformed(what: "index terms")
+      }
       return IndexMethod.Key(
         operatorClass: operatorClass, options: options, terms: terms, exclusionOperator: try reader.readOptional(text))
     }
-    return IndexMethod(name: name, keys: keys, options: try readArray(text))
+    var method = IndexMethod(name: name, keys: keys, options: try readArray(text))
+    method.isTemporal = isTemporal
+    return method
   }
 }

@@ -109,9 +109,11 @@ extension StatementBinder {
   }
 
   /// What the stars of RETURNING stand for, with the columns of a partition in its own order.
-  func inWrittenOrder(_ items: [TargetSyntax], of table: TableDescriptor?, _ scopes: Scopes) -> [TargetSyntax] {
+  func inWrittenOrder(_ items: [TargetSyntax], of table: TableDescriptor?, _ scopes: Scopes, at first: Int = 0)
+    -> [TargetSyntax]
+  {
     guard let table, writtenPartition?.partition?.columnOrder.isEmpty == false,
-      let target = scopes.list.firstIndex(where: { $0.columns.first?.tableOID == table.id.rawValue })
+      let target = scopes.list[first...].firstIndex(where: { $0.columns.first?.tableOID == table.id.rawValue })
     else { return items }
     let (stored, own) = (table.visiblePositions(in: nil), table.visiblePositions(in: writtenPartition))
     return items.map { item in

@@ -41,7 +41,9 @@ extension ExpressionBinder {
       guard let types = domains(of: operands), types.contains(where: { $0?.isArray == true }) else { return nil }
       let known = types.compactMap { $0.map { DeclaredType($0.id, isArray: true) } }
       return DeclaredType.common(known)
-    case .call(let call): return declaredResult(of: call)
+    case .call(let call):
+      guard let type = call.json?.returning else { return declaredResult(of: call) }
+      return (try? context.valueType(type))?.declared
     default: return nil
     }
   }

@@ -19,6 +19,14 @@ extension ExpressionBinder {
   private mutating func specialCall(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     if let part = call.unsupportedPart { throw .unsupported(part, at: call.location) }
     let name = call.name.last ?? ""
+    if let json = try JSONBinder.bind(call, in: &self) { return json }
+    if call.name == ["merge_action"], call.arguments.isEmpty, context.dialect >= .postgres18 {
+      guard (try? scopes.resolve([RowVersions.actionName], at: nil)) != nil else {
+        throw SQLError(
+          .syntaxError, "MERGE_ACTION() can only be used in the RETURNING list of a MERGE command", at: call.location)
+      }
+      return try bindUnsettled(.column([RowVersions.actionName], at: nil))
+    }
     if let part = try variablePart(call) { return part }
     if call.name == ["grouping"] {
       if scopes.isOuter(call) { return parameters.outerValue(.call(call), .int4) }

@@ -174,7 +174,8 @@ extension Scopes {
 extension FunctionCallSyntax {
   /// By its name and the number of its arguments. A user's `min(a, b)` is a function like any other.
   var fitsBuiltInAggregate: Bool {
-    FunctionCatalog.functions(named: name.last ?? "").contains {
+    if json?.isAggregate == true { return true }
+    return FunctionCatalog.functions(named: name.last ?? "").contains {
       $0.kind == .aggregate && (isWithinGroup || $0.argumentTypes.count == arguments.count)
     }
   }

@@ -8,17 +8,18 @@ import Values
 /// UPDATE and DELETE.
 extension StatementBinder {
   mutating func bindUpdate(_ syntax: UpdateSyntax) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
-    try bindChange(syntax.relation, syntax.from, syntax.assignments, syntax.filter, syntax.returning)
+    try bindChange(
+      syntax.relation, syntax.from, syntax.assignments, syntax.filter, syntax.returning, syntax.versionNames)
   }
 
   mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
-    try bindChange(syntax.relation, syntax.using, nil, syntax.filter, syntax.returning)
+    try bindChange(syntax.relation, syntax.using, nil, syntax.filter, syntax.returning, syntax.versionNames)
   }
 
   /// - Parameter items: nil for DELETE.
   private mutating func bindChange(
     _ relation: RelationSyntax, _ others: [FromSyntax], _ items: [TargetSyntax]?, _ filter: ExpressionSyntax?,
-    _ returned: [TargetSyntax]
+    _ returned: [TargetSyntax], _ names: RowVersionNames
   ) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
     let table = if let member = written.member { member.table } else { try self.table(relation) }
     var relation = relation
@@ -51,7 +52,7 @@ extension StatementBinder {
     let all = takeSubqueries()
     context.changedTables = changed
     if let assignments { clause.checks = try checks(ofUpdateOf: table, assignments) }
-    let returning = try bindReturning(returned, scopes, of: table)
+    let returning = try bindReturning(returned, names, scopes, width: source.types.count, of: table)
 
     var plan = BoundChange(
       table: table, command: items == nil ? .delete : .update, search: search, width: source.types.count,
@@ -64,7 +65,9 @@ extension StatementBinder {
     if context.optimizes { plan.foundColumns = plan.columnsWithBatchedSubqueries }
     plan.chooseOutput(of: source.types)
 
-    if others.isEmpty, table.isStored, written.member == nil, !all.contains(where: { $0.isCorrelated }) {
+    if others.isEmpty, table.isStored, written.member == nil, plan.returning?.readsVersions != true,
+      !all.contains(where: { $0.isCorrelated })
+    {
       let filter = Self.restricted(condition, by: layers, all)
       plan.direct = direct(DirectChange(rows: .keys(.whole), filter: filter, assignments: assignments), plan)
     }
@@ -123,7 +126,7 @@ extension BoundChange {
     }
     expressions += returning?.expressions ?? []
     expressions += (subqueries + (returning?.subqueries ?? [])).flatMap { $0.inputs }
-    let read = Set(expressions.flatMap(\.columnsUsed)).union(table.columns.indices)
+    let read = Set(expressions.flatMap(\.columnsUsed)).union(table.columns.indices).union(sourceMark.map { [$0] } ?? [])
     var output: [Expression] = types.enumerated().map { read.contains($0) ? .column($0, $1) : .constant(.null, $1) }
     for column in foundColumns { output += assignments.filter { $0.column == column }.map(\.value) }
     search.setOutput(output.map { ("", $0) })

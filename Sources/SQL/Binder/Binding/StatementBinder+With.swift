@@ -35,6 +35,9 @@ extension StatementBinder {
   /// A table of WITH that changes data, and has the rows that it returns.
   private mutating func bindChange(_ syntax: CommonTableSyntax) throws(SQLError) -> CommonTable {
     guard outer.isEmpty, let statement = syntax.change else { throw .nestedChange(at: syntax.location) }
+    if case .merge = statement, context.dialect < .postgres18 {
+      throw SQLError(.featureNotSupported, "MERGE not supported in WITH query")
+    }
     let around = subqueries
     let (body, columns) = try bindChange(statement)
     subqueries = around

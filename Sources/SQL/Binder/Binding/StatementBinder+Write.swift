@@ -34,7 +34,8 @@ extension StatementBinder {
     let checks = try checks(ofInsertInto: table, onConflict)
     let updateMark = markUpdates(for: syntax.returning, onConflict)
     defer { context.isUpdatedByConflict = nil }
-    let returning = try bindReturning(syntax.returning, Scopes([scope]), of: table)
+    let returning = try bindReturning(
+      syntax.returning, syntax.versionNames, Scopes([scope]), width: table.columns.count, of: table)
     var plan = BoundInsert(
       table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.plan,
       subqueries: subqueries)
@@ -221,8 +222,10 @@ extension StatementBinder {
           counter.type = .int8
           for id in sequences { numbers.append(try nextValue(of: id, for: counter, &binder, at: item.location)) }
           value = overNumbers.replacing { if case .column(let place, _) = $0 { numbers[place] } else { nil } }
-        // What it is computed from decides.
-        case .generated: continue
+        case .generated(let expression, _):
+          // What it is computed from decides, unless the statement is a part of `SET EXPRESSION`.
+          if context.skipsTriggers { assignments.append(Assignment(column: position, value: expression)) }
+          continue
         case .nextValue(let sequence), .identity(_, let sequence):
           value = try nextValue(of: sequence, for: column, &binder, at: item.location)
         case .rowID: throw SQLError(.internalError, "a row's own number has no name")

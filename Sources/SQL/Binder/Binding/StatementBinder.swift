@@ -92,13 +92,10 @@ package struct StatementBinder {
       }
       let plan = try bindSelect(select)
       return try finished(.select(plan), columns: plan.columns)
-    case .insert, .update, .delete:
+    case .insert, .update, .delete, .merge:
       let (body, columns) = try bindChange(syntax)
       addChildChangesToBody()
       return try finished(body, columns: columns)
-    case .merge(let merge):
-      let plan = try bindMerge(merge)
-      return try finished(.change(plan), columns: nil)
     case .call(let call):
       let (routine, columns) = try bindCall(call)
       return try finished(.routine(routine), columns: columns)
@@ -126,7 +123,7 @@ package struct StatementBinder {
       isReusable: columns == nil)
   }
 
-  /// INSERT, UPDATE or DELETE, with the tables of WITH in its reach.
+  /// INSERT, UPDATE, DELETE or MERGE, with the tables of WITH in its reach.
   mutating func bindChange(_ syntax: StatementSyntax) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
     let around = context.commonTables
     let outerView = triggeredView
@@ -171,7 +168,7 @@ package struct StatementBinder {
       defer { writtenPartition = nil }
       return try bindDelete(delete)
     case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)
-    case .merge: throw SQLError(.featureNotSupported, "MERGE not supported in WITH query")
+    case .merge(let merge): return try bindMerge(merge)
     default: throw SQLError(.internalError, "a statement that changes no rows")
     }
   }
@@ -436,7 +433,7 @@ extension ExpressionSyntax {
         return first.name.map { ($0, 2) } ?? first.value.namedStrength
       case .quantified: return (nil, 0)
       }
-    case .call(let call): return (call.name.last, 2)
+    case .call(let call): return call.json?.function == .predicate ? (nil, 0) : (call.name.last, 2)
     case .cast(let operand, let type, _):
       if case .star(let names, _) = operand { return (names.last, 2) }
       let inner = operand.namedStrength

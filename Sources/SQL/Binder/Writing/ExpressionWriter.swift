@@ -221,7 +221,8 @@ struct ExpressionWriter {
   private func call(_ call: FunctionCallSyntax, _ part: Part) throws(SQLError) -> String {
     if let column = part.plain.spelling.column(call.name, at: call.location) { return column.sql }
     if let form = KeywordCall(call) { return form.text(try operands(call.arguments, of: part, showsCasts: false)) }
-    var arguments = try operands(call.arguments, of: part)
+    var arguments = try operands(call.arguments, of: part, showsCasts: call.json == nil)
+    if call.json != nil { return part.plain.call(call, arguments: arguments) }
     if !part.isOwn, !call.isVariadic, case .call(let id, _, _) = part.value.uncast,
       let function = FunctionCatalog.function(id), function.name == call.name.last, let rest = function.variadicType
     {

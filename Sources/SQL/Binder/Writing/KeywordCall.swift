@@ -16,6 +16,7 @@ struct KeywordCall {
       arguments[0] + zip(words, arguments.dropFirst()).map { " \($0) \($1)" }.joined()
     }
     switch (call.name[1], call.arguments.count) {
+    case ("timezone", 1): text = { "(\($0[0]) AT LOCAL)" }
     case ("timezone", 2): text = { "(\($0[1]) AT TIME ZONE \($0[0]))" }
     case ("overlaps", 4): text = { "((\($0[0]), \($0[1])) OVERLAPS (\($0[2]), \($0[3])))" }
     case ("position", 2): text = { "POSITION((\($0[1])) IN (\($0[0])))" }

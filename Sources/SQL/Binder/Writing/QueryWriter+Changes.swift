@@ -26,17 +26,19 @@ extension QueryWriter {
       }
       text += conflict.assignments.map { " DO UPDATE" + assignments($0) + condition(conflict.filter) } ?? " DO NOTHING"
     }
-    return text + returning(insert.returning)
+    return text + returning(insert.returning, insert.versionNames)
   }
 
   private func text(_ update: UpdateSyntax) -> String {
     let head = with(update.with, 0) + " UPDATE \(target(update.relation))" + assignments(update.assignments)
-    return head + sources("FROM", update.from) + condition(update.filter) + returning(update.returning)
+    return head + sources("FROM", update.from) + condition(update.filter)
+      + returning(update.returning, update.versionNames)
   }
 
   private func text(_ delete: DeleteSyntax) -> String {
     let head = with(delete.with, 0) + " DELETE FROM \(target(delete.relation))"
-    return head + sources("USING", delete.using) + condition(delete.filter) + returning(delete.returning)
+    return head + sources("USING", delete.using) + condition(delete.filter)
+      + returning(delete.returning, delete.versionNames)
   }
 
   private func target(_ relation: RelationSyntax) -> String {
@@ -64,7 +66,12 @@ extension QueryWriter {
 
   private func condition(_ filter: ExpressionSyntax?) -> String { filter.map { " WHERE \(whole($0))" } ?? "" }
 
-  private func returning(_ items: [TargetSyntax]) -> String {
-    items.isEmpty ? "" : " RETURNING " + items.flatMap { target($0) }.joined(separator: ", ")
+  private func returning(_ items: [TargetSyntax], _ names: RowVersionNames) -> String {
+    let named = [
+      names.old.map { "OLD AS " + SQLText.identifier($0) }, names.new.map { "NEW AS " + SQLText.identifier($0) },
+    ]
+    .compactMap { $0 }
+    let with = named.isEmpty ? "" : "WITH (\(named.joined(separator: ", "))) "
+    return items.isEmpty ? "" : " RETURNING " + with + items.flatMap { target($0) }.joined(separator: ", ")
   }
 }

@@ -207,6 +207,7 @@ struct QueryWriter {
       return calls + (hasOrdinality ? " WITH ORDINALITY" : "") + alias(name ?? functions.first?.columnName, columns)
     case .subquery(let query, let name, let columns, let isLateral):
       if let records = query.records { return defining(records.call, name, records.columns) }
+      if let table = query.jsonTable { return JSONWriter(writer: self).table(table) + alias(name, columns) }
       let inner = text(query, indent: margin.utf8.count + 11)
       return (isLateral ? "LATERAL " : "") + "(\(Substring(inner.utf8.dropFirst(margin.utf8.count + 11))))"
         + alias(name, columns)
@@ -401,11 +402,15 @@ struct QueryWriter {
       arguments[index] = "\(Deparser.quoted(name)) => \(arguments[index])"
     }
     if call.isVariadic, let last = arguments.popLast() { arguments.append("VARIADIC \(last)") }
-    var text =
-      "\(spelling.function(name.joined(separator: "."), at: call.location))(\(call.isDistinct ? "DISTINCT " : "")"
-    text += call.isStar ? "*" : arguments.joined(separator: ", ")
-    if !call.orderBy.isEmpty, !call.isWithinGroup { text += " ORDER BY \(order(call.orderBy))" }
-    text += ")"
+    let sorted = call.orderBy.isEmpty || call.isWithinGroup ? "" : " ORDER BY \(order(call.orderBy))"
+    var text: String
+    if let json = call.json, !json.isPlainCall {
+      text = JSONWriter(writer: self).call(json, arguments: arguments, order: sorted)
+    } else {
+      text =
+        "\(spelling.function(name.joined(separator: "."), at: call.location))(\(call.isDistinct ? "DISTINCT " : "")"
+      text += (call.isStar ? "*" : arguments.joined(separator: ", ")) + sorted + ")"
+    }
     if call.isWithinGroup { text += " WITHIN GROUP (ORDER BY \(order(call.orderBy)))" }
     if let filter = call.filter { text += " FILTER (WHERE \(self.text(filter)))" }
     if let window = call.window {

@@ -2,6 +2,7 @@ import Binder
 import Expressions
 import Keys
 import Schema
+import Syntax
 import Values
 
 /// Finds the objects of a database that would stop working in dialect 15, or whose dump it could not restore.
@@ -10,8 +11,10 @@ struct DialectNeeds {
   let in15: BindingContext
 
   func needs18(_ object: TableDescriptor) -> Bool {
-    expressions(of: object).contains(where: callsFunctionOf18) || storedSQL(of: object).contains(where: bindsOnlyIn18)
-      || object.function.map { namesFunctionOf18($0.body) } == true
+    object.columns.contains(where: \.isVirtual) || object.indexes.contains(where: \.isTemporal)
+      || expressions(of: object).contains(where: callsFunctionOf18)
+      || storedSQL(of: object).contains(where: bindsOnlyIn18)
+      || object.function.map { namesFunctionOf18($0.body) || parsesOnlyIn18($0) } == true
   }
 
   /// Those that are stored bound.
@@ -48,6 +51,10 @@ struct DialectNeeds {
       (try? StoredQuery.bind(object, in: context, noting: NameLog())) != nil
     }
     return !binds(in: in15) && binds(in: in18)
+  }
+
+  private func parsesOnlyIn18(_ function: FunctionDescriptor) -> Bool {
+    (try? Program(function, in: .postgres15)) == nil && (try? Program(function, in: .postgres18)) != nil
   }
 
   /// A body that is kept as text is bound only when it runs. So this goes by the words before its brackets.

@@ -13,6 +13,22 @@ struct NotNullDefiner {
     changes.catalog.listedNotNulls(of: object, in: definer.facts.dialect).first { $0.name == name }
   }
 
+  /// `ADD CONSTRAINT name NOT NULL column`, once the column is `NOT NULL`.
+  func name(by constraint: ConstraintSyntax, of table: TableDescriptor) async throws(SQLError) {
+    guard let name = constraint.name, let column = constraint.column else { return }
+    try await changes.redefine(table.id) { table throws(SQLError) in
+      let position = try table.requirePosition(of: column)
+      if table.columns[position].notNullName == name { return }
+      guard table.columns[position].notNullName == nil else {
+        throw SQLError(.objectNotInPrerequisiteState, "column \"\(column)\" has a not-null constraint already")
+      }
+      guard !table.constraintNames.contains(name),
+        table.notNullConstraint(named: name)?.position ?? position == position
+      else { throw .constraintExists(name, on: table.name) }
+      table.columns[position].notNullName = name
+    }
+  }
+
   /// `DROP CONSTRAINT`.
   /// - Returns: whether there is such a constraint.
   func drop(_ name: String, of object: TableDescriptor) async throws(SQLError) -> Bool {

@@ -39,7 +39,7 @@ struct FamilyAlteration {
       for table in try await descendants() where table.onlyInherits(.column(column)) {
         try await alter(table.id, .setNotNull(column: column, false))
       }
-    case .setDefault, .setNotNull: try await alterAll(alteration)
+    case .setDefault, .setNotNull, .setExpression: try await alterAll(alteration)
     case .dropExpression(let name, _):
       if isOnly, hasChildren {
         throw SQLError(.featureNotSupported, "ALTER TABLE / DROP EXPRESSION must be applied to child tables too")

@@ -20,7 +20,7 @@ final class ChangeOperator: WriteOperator {
       case delete(RowOperation)
     }
 
-    var isMatched: Bool
+    var match: MergeMatch
     var condition: RowProgram?
     var action: Action
 
@@ -102,9 +102,10 @@ final class ChangeOperator: WriteOperator {
   private func change(_ found: Row, _ run: Run) async throws(SQLError) {
     try Pace.checkCancellation()
     if viewKeys != nil, case .bytes(let key)? = found.first, viewKeys?.insert(key).inserted == false { return }
-    var (row, isMatched) = (found, isMatched(found))
+    var row = found
+    var match = match(of: found)
     var (lockedAt, isNewer): (Int?, Bool) = (nil, false)
-    while let clause = try await clause(for: row, isMatched: isMatched, run) {
+    while let clause = try await clause(for: row, match, run) {
       let old = row.count == columnCount ? row : Array(row[..<columnCount])
       let (operation, new): (RowOperation, Row?)
       switch clause.action {
@@ -112,7 +113,7 @@ final class ChangeOperator: WriteOperator {
       case .insert(let insert, let sources):
         let proposed = try await run.maker.rows(from: [row], sources)[0]
         guard let admitted = try await insert.admit(RowChange(old: nil, new: proposed)) else { return }
-        run.writer.add(admitted, by: insert)
+        run.writer.add(admitted, by: insert, joined: row[columnCount..<plan.width])
         if run.writer.isFull { try await run.writer.flush() }
         return
       case .update(let update, let all, let rest):
@@ -139,8 +140,20 @@ final class ChangeOperator: WriteOperator {
         if current?.isStill(old) != true {
           if try await isChangedByTrigger(key, now: current, run) { throw .changedByTrigger(verb) }
           row.replaceSubrange(..<columnCount, with: current?.row ?? Row(nulls: columnCount))
-          (isMatched, isNewer) = (false, true)
-          if current != nil { isMatched = try await recheck(of: row, foundAs: found).holds(for: row) }
+          isNewer = true
+          // A row without a partner in the source stays without one.
+          if match == .target, current == nil { return }
+          if match == .target { continue }
+          if current != nil, try await recheck(of: row, foundAs: found).holds(for: row) { continue }
+          if current != nil, let mark = plan.sourceMark {
+            // The two rows are no partners any more, so each takes a clause of its own.
+            waiting.insert(Row(nulls: columnCount) + row[columnCount...], at: waiting.startIndex)
+            row.replaceSubrange(columnCount..<plan.width, with: Row(nulls: plan.width - columnCount))
+            precondition(row[mark].isNull, "the mark of the source is no column of the source")
+            match = .target
+          } else {
+            match = .source
+          }
           continue
         }
       }
@@ -164,10 +177,14 @@ final class ChangeOperator: WriteOperator {
     return test
   }
 
-  private func isMatched(_ row: Row) -> Bool { keyColumn.map { !row[$0].isNull } ?? true }
+  private func match(of row: Row) -> MergeMatch {
+    guard let keyColumn else { return .both }
+    if row[keyColumn].isNull { return .source }
+    return plan.sourceMark.map { row[$0].isNull } == true ? .target : .both
+  }
 
-  private func clause(for row: Row, isMatched: Bool, _ run: Run) async throws(SQLError) -> Clause? {
-    for clause in run.clauses where clause.isMatched == isMatched {
+  private func clause(for row: Row, _ match: MergeMatch, _ run: Run) async throws(SQLError) -> Clause? {
+    for clause in run.clauses where clause.match == match {
       if try await clause.condition?.holds(for: row) ?? true { return clause }
     }
     return nil
@@ -206,9 +223,9 @@ final class ChangeOperator: WriteOperator {
       return []
     }
     var (keys, bytes): ([[UInt8]], Int) = ([], 0)
-    for row in waiting.prefix(count) where isMatched(row) && bytes < RowLocks.aheadBytesMax {
+    for row in waiting.prefix(count) where match(of: row) != .source && bytes < RowLocks.aheadBytesMax {
       let old = Array(row[..<columnCount])
-      guard let clause = try? await clause(for: row, isMatched: true, run), clause.strength == strength,
+      guard let clause = try? await clause(for: row, match(of: row), run), clause.strength == strength,
         let key = try? plan.table.documentKey(for: old), run.writer.changedKeys?.hasChanged(key) != true
       else { continue }
       keys.append(key)
@@ -284,7 +301,7 @@ final class ChangeOperator: WriteOperator {
     -> Clause
   {
     var clause = Clause(
-      isMatched: planned.isMatched, condition: programs.condition.map { RowProgram($0, executor) }, action: .nothing)
+      match: planned.match, condition: programs.condition.map { RowProgram($0, executor) }, action: .nothing)
     guard let operation = operations.first(where: { $0.kind == planned.action.operation }) else { return clause }
     switch planned.action {
     case .nothing: break

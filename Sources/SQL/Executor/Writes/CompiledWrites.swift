@@ -33,7 +33,7 @@ package final class CompiledWrites: Sendable {
   let needsSnapshot: Bool
   /// The table whose rows its body changes.
   package let table: TableID?
-  /// Nil for MERGE, and where its body changes no rows.
+  /// Nil where its body changes no rows.
   package let tag: CommandTag?
 
   package static func of(_ plan: PhysicalStatement) -> CompiledWrites { plan.program { CompiledWrites(plan) } }
@@ -59,7 +59,8 @@ package final class CompiledWrites: Sendable {
       case .insert: .insert
       case .change(let change) where change.plan.command == .update: .update
       case .change(let change) where change.plan.command == .delete: .delete
-      case .change, nil: nil
+      case .change: .merge
+      case nil: nil
       }
   }
 }
@@ -86,9 +87,7 @@ final class CompiledInsert: Sendable {
     table = plan.table
     rows = RowMaker.Compiled(plan.table, subqueries: plan.subqueries)
     assigned = if case .update(let assignments, _) = plan.onConflict { assignments.map(\.column) } else { nil }
-    returning = plan.returning.map {
-      RowProgram.Compiled($0.expressions, $0.subqueries, behind: plan.table.columns.count)
-    }
+    returning = plan.returning.map { RowProgram.Compiled($0, of: plan.table, behind: plan.table.columns.count) }
     checks = plan.checks.map { RowOperation.Check($0, of: plan.table) }
     conflicts = ConflictResolver.Compiled(plan)
     callsRoutines =
@@ -156,7 +155,7 @@ final class CompiledChange: Sendable {
     }
     clauses = plan.clauses.map { Clause($0, of: plan) }
     rows = RowMaker.Compiled(plan.table, subqueries: plan.subqueries)
-    returning = plan.returning.map { RowProgram.Compiled($0.expressions, $0.subqueries, behind: plan.width) }
+    returning = plan.returning.map { RowProgram.Compiled($0, of: plan.table, behind: plan.width) }
     direct = plan.direct.flatMap { TabletChange.Compiled($0, of: plan) }
     joinsLockedView =
       plan.isJoined && !plan.table.isStored

@@ -14,8 +14,18 @@ struct RowProgram {
     fileprivate let values: [CompiledExpression?]
     /// Set where all executions have the same steps.
     fileprivate let steps: [Step]?
+    /// As `Returning.readsVersions`.
+    fileprivate let readsVersions: Bool
 
-    init(_ expressions: [Expression], _ subqueries: [PhysicalSubquery], behind width: Int) {
+    convenience init(_ returning: PhysicalReturning, of table: TableDescriptor, behind width: Int) {
+      let added = returning.readsVersions ? 2 * table.columns.count + 1 : 0
+      self.init(
+        returning.expressions, returning.subqueries, behind: width + added, readsVersions: returning.readsVersions)
+    }
+
+    init(_ expressions: [Expression], _ subqueries: [PhysicalSubquery], behind width: Int, readsVersions: Bool = false)
+    {
+      self.readsVersions = readsVersions
       self.expressions = expressions
       self.subqueries = subqueries
       self.width = width
@@ -38,6 +48,7 @@ struct RowProgram {
   private var steps: [Step] = []
   private let width: Int
   private var subqueryCount = 0
+  let readsVersions: Bool
   private let evaluation: EvaluationContext
 
   /// - Parameter width: of the rows. The values of the subqueries stand behind these columns.
@@ -47,6 +58,7 @@ struct RowProgram {
 
   init(_ compiled: Compiled, _ executor: Executor) {
     width = compiled.width
+    readsVersions = compiled.readsVersions
     evaluation = executor.evaluation
     if let known = compiled.steps {
       steps = known

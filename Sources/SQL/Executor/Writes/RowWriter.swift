@@ -401,7 +401,9 @@ final class RowWriter {
         // A row that has left its partition and reached no other does not count.
         if let row = operation.kind == .delete ? change.old : change.new {
           if hasCheckOptions { try await operation.requireCheckOptions(of: row) }
-          if let values = try await operation.returning?.values(over: entry.joined.isEmpty ? row : row + entry.joined) {
+          var read = entry.joined.isEmpty ? row : row + entry.joined
+          if operation.returning?.readsVersions == true { read += versions(of: change) }
+          if let values = try await operation.returning?.values(over: read) {
             returned.append(values)
             returnedBytes += values.sizeEstimate
           } else {
@@ -418,6 +420,13 @@ final class RowWriter {
     if !returned.isEmpty { try await output?.append(returned) }
     if let later = held?.laterEvents { try await later.makeRoom() }
     if statement.hasEvents, statement.queue.isFull { try await statement.queue.makeRoom() }
+  }
+
+  /// The columns that `Returning.readsVersions` describes.
+  private func versions(of change: RowChange) -> Row {
+    let none = Row(nulls: table.columns.count)
+    let command = change.old == nil ? "INSERT" : change.new == nil ? "DELETE" : "UPDATE"
+    return (change.old ?? none) + (change.new ?? none) + [.text(command)]
   }
 
   /// Adds a row to the transition tables. As in PostgreSQL, those of MERGE show a move between partitions as a delete and an insert.

@@ -11,6 +11,12 @@ enum JSONPathItem {
 
   init(_ number: Numeric) { self = .json(JSONB(number).root) }
 
+  /// Nil for a type that is no date or time.
+  init?(time: Datum, of kind: TypeKind) {
+    guard [.date, .time, .timeTZ, .timestamp, .timestampTZ].contains(kind) else { return nil }
+    self = .time(time, kind, secondsEast: 0)
+  }
+
   var number: Numeric? { if case .json(let part) = self { part.number } else { nil } }
   var string: String? { if case .json(let part) = self { part.string } else { nil } }
   var array: JSONB.Part? { if case .json(let part) = self, part.kind == .array { part } else { nil } }

@@ -15,6 +15,21 @@ final class JSONPathRun {
     var isLenient: Bool
   }
 
+  enum Variables {
+    /// Of an operator.
+    case allNull
+    case members(JSONB.Part)
+    case passed([(name: String, value: Item)])
+
+    subscript(name: String) -> Item? {
+      switch self {
+      case .allNull: .json(JSONB.null.root)
+      case .members(let object): object[name].map(Item.json)
+      case .passed(let all): all.first { $0.name.utf8.elementsEqual(name.utf8) }?.value
+      }
+    }
+  }
+
   /// A path with the patterns that its runs have compiled.
   private final class Parsed {
     let path: JSONPath
@@ -32,8 +47,7 @@ final class JSONPathRun {
   let isSilent: Bool
   let context: EvaluationContext
   private let root: JSONB.Part
-  /// Nil for an operator, where all variables are null.
-  private let variables: JSONB.Part?
+  private let variables: Variables
   let usesZone: Bool
   /// The objects that `.keyvalue()` has taken apart.
   var objectCount: Int64 = 0
@@ -41,19 +55,35 @@ final class JSONPathRun {
   var claim = MemoryClaim()
 
   /// - Parameter arguments: the document and the path; of a function also the variables and whether it is silent.
-  init(_ arguments: [Datum], usesZone: Bool, _ context: EvaluationContext) throws(SQLError) {
+  convenience init(_ arguments: [Datum], usesZone: Bool, _ context: EvaluationContext) throws(SQLError) {
     let variables = arguments.count > 2 ? try arguments[2].document().root : nil
     if let variables, variables.kind != .object {
       throw SQLError(
         .invalidParameterValue, "\"vars\" argument is not an object",
         detail: "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.")
     }
-    root = try arguments.argument(0).document().root
-    parsed = try Self.recent.value(of: try arguments.argument(1).byteArray(), parse: Parsed.init)
-    isStrict = parsed.path.isStrict
-    isSilent = arguments.count > 3 ? try arguments[3].boolean() : true
-    (self.variables, self.usesZone, self.context) = (variables, usesZone, context)
+    try self.init(
+      of: try arguments.argument(0), path: try arguments.argument(1),
+      variables: variables.map { .members($0) } ?? .allNull,
+      isSilent: arguments.count > 3 ? try arguments[3].boolean() : true, usesZone: usesZone, context)
   }
+
+  init(
+    of document: Datum, path: Datum, variables: Variables, isSilent: Bool = false, usesZone: Bool,
+    _ context: EvaluationContext
+  ) throws(SQLError) {
+    root = try document.document().root
+    parsed = try Self.recent.value(of: try path.byteArray(), parse: Parsed.init)
+    isStrict = parsed.path.isStrict
+    self.isSilent = isSilent
+    self.variables = variables
+    self.usesZone = usesZone
+    self.context = context
+  }
+
+  /// These two throw each error, whether or not the run is silent.
+  func items() throws(SQLError) -> [Item] { try items(parsed.path.node, top, unwraps: false) }
+  func hasItems() throws(SQLError) -> Bool { try exists(parsed.path.node, top) }
 
   private var top: Scope { Scope(current: .json(root), isLenient: !isStrict) }
 
@@ -66,7 +96,7 @@ final class JSONPathRun {
   }
 
   func exists() throws(SQLError) -> Bool? {
-    do throws(SQLError) { return try exists(parsed.path.node, top) } catch {
+    do throws(SQLError) { return try hasItems() } catch {
       guard isSilent, error.isOfDocument else { throw error }
     }
     return nil
@@ -93,10 +123,10 @@ final class JSONPathRun {
     case .last: found.append(Item(Numeric(Int64(scope.last))))
     case .literal(let value): found.append(.json(value.root))
     case .variable(let name):
-      guard let value = variables == nil ? JSONB.null.root : variables?[name] else {
+      guard let value = variables[name] else {
         throw SQLError(.undefinedObject, "could not find jsonpath variable \"\(name)\"")
       }
-      found.append(.json(value))
+      found.append(value)
     case .path(.root, let steps): try follow(steps[...], from: .json(root), scope, into: &found)
     case .path(.current, let steps): try follow(steps[...], from: scope.current, scope, into: &found)
     case .path(let start, let steps):
@@ -224,5 +254,5 @@ final class JSONPathRun {
 
 extension SQLError {
   /// A bad regular expression is an error of the path.
-  fileprivate var isOfDocument: Bool { state.code.hasPrefix("22") && state != "2201B" }
+  var isOfDocument: Bool { state.code.hasPrefix("22") && state != "2201B" }
 }

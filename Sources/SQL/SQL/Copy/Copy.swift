@@ -24,7 +24,8 @@ extension SQLSession {
       let table = copy.relation.flatMap { bindingContext().object($0) }?.id ?? TableID(0)
       activity.begin(WorkProgress(copy.isFrom ? .copyFrom : .copyTo, table: table))
       defer { activity.begin(nil) }
-      let options = try CopyOptions(copy.options, isFrom: copy.isFrom, clientEncoding: settings.clientEncoding)
+      let options = try CopyOptions(
+        copy.options, isFrom: copy.isFrom, clientEncoding: settings.clientEncoding, in: facts.dialect)
       if copy.isFrom {
         try requireWritable("COPY FROM")
         let count = try await copyIn(copy, options, execution, sink: sink)
@@ -182,7 +183,8 @@ extension SQLSession {
     executor.beginning = data.mark()
     let loader = try await CopyLoader(
       target, options, writing(executor, sink: sink), activity, loop: loop, queryLoop: queryLoop,
-      rowsPerTransaction: isOwn ? settings.copyRowsPerTransaction : 0, isFinal: hasNoSavepoint
+      rowsPerTransaction: isOwn ? settings.copyRowsPerTransaction : 0, isFinal: hasNoSavepoint,
+      notice: { text throws(SQLError) in try await self.notice(SQLError("00000", text), .notice, sink) }
     ) { [executor] () throws(SQLError) in
       var next = executor
       let data = try await self.commitAndGoOn()

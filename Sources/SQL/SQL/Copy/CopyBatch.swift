@@ -10,19 +10,23 @@ struct CopyBatch: Sendable {
   private let fields: CopyFields
   private let reader: CopyReader
   private let maker: RowMaker
-  private let sources: [ColumnSource]
-  private let filter: Expression?
+  private let target: CopyTarget
   private let inserter: RowInserter
   private let evaluation: EvaluationContext
   private let activity: SessionActivity
 
   init(
-    _ input: ArraySlice<CopyRow>, _ fields: CopyFields, _ reader: CopyReader, _ maker: RowMaker,
-    _ sources: [ColumnSource],
-    _ filter: Expression?, _ inserter: RowInserter, _ evaluation: EvaluationContext, _ activity: SessionActivity
+    _ input: ArraySlice<CopyRow>, _ fields: CopyFields, _ reader: CopyReader, _ maker: RowMaker, _ target: CopyTarget,
+    _ inserter: RowInserter, _ evaluation: EvaluationContext, _ activity: SessionActivity
   ) {
-    (self.input, self.fields, self.reader, self.maker, self.sources) = (input, fields, reader, maker, sources)
-    (self.filter, self.inserter, self.evaluation, self.activity) = (filter, inserter, evaluation, activity)
+    self.input = input
+    self.fields = fields
+    self.reader = reader
+    self.maker = maker
+    self.target = target
+    self.inserter = inserter
+    self.evaluation = evaluation
+    self.activity = activity
   }
 
   var count: Int { input.count }
@@ -34,13 +38,13 @@ struct CopyBatch: Sendable {
     do throws(SQLError) {
       for row in input { values.append(try fields.values(of: row, readBy: reader)) }
     } catch { failure = error }
-    let proposed = try await maker.rows(from: values, sources)
+    let proposed = try await proposedRows(from: values)
     try await Pace.breathe()
     var (rows, lines, excludedCount): ([Row], [Int], Int) = ([], [], 0)
     rows.reserveCapacity(proposed.count)
     for (row, line) in zip(proposed, input) {
       do throws(SQLError) {
-        if let filter, try !filter.isTrue(row: row, evaluation) {
+        if let filter = target.filter, try !filter.isTrue(row: row, evaluation) {
           excludedCount += 1
         } else if let admitted = try await inserter.admit(row) {
           rows.append(admitted)
@@ -56,6 +60,19 @@ struct CopyBatch: Sendable {
       progress.rowsExcluded += excludedCount
     }
     return (rows, lines, excludedCount, failure)
+  }
+
+  /// Neighbours that ask for the same defaults are made together.
+  private func proposedRows(from values: [Row]) async throws(SQLError) -> [Row] {
+    var rows: [Row] = []
+    while rows.count < values.count {
+      let rest = input.prefix(values.count).dropFirst(rows.count)
+      let defaulted = rest[rest.startIndex].defaulted
+      let count = rest.prefix { $0.defaulted == defaulted }.count
+      rows += try await maker.rows(
+        from: Array(values[rows.count...].prefix(count)), try target.sources(defaulting: defaulted))
+    }
+    return rows
   }
 
   /// Admits and stores the rows, one after the other where a function could tell the difference.

@@ -24,6 +24,10 @@ struct CopyFields: Sendable {
     (settings, now) = (evaluation.settings, evaluation.transactionTime)
   }
 
+  func value(of field: String, at place: Int) throws(SQLError) -> Datum {
+    try TextFormat.parse(field, as: types[place], settings: settings, now: now)
+  }
+
   func values(of row: CopyRow, readBy reader: CopyReader) throws(SQLError) -> Row {
     var values: Row = []
     values.reserveCapacity(row.fields.count)
@@ -41,9 +45,7 @@ struct CopyFields: Sendable {
         continue
       }
       do {
-        values.append(
-          try TextFormat.parse(
-            field, as: types[place], settings: settings, now: now))
+        values.append(try value(of: field, at: place))
       } catch {
         throw error.in(reader.context(column: names[place], field, line: row.line))
       }

@@ -17,9 +17,10 @@ final class CopyLoader {
   /// Takes the rows where they are many and the table is empty.
   private var load: TableLoad?
   private let fields: CopyFields
-  private let sources: [ColumnSource]
+  private let target: CopyTarget
+  private var rejects: CopyRejects?
+  private let notice: (String) async throws(SQLError) -> Void
   private var inserter: RowInserter
-  private let filter: Expression?
   private var executor: Executor
   private let activity: SessionActivity
   /// Where rows are sent: the session's loop if its expressions are cheap, else its thread for queries.
@@ -58,19 +59,23 @@ final class CopyLoader {
 
   init(
     _ target: CopyTarget, _ options: CopyOptions, _ executor: Executor, _ activity: SessionActivity, loop: any Loop,
-    queryLoop: any Loop, rowsPerTransaction: Int, isFinal: Bool, nextTransaction: @escaping NextTransaction
+    queryLoop: any Loop, rowsPerTransaction: Int, isFinal: Bool,
+    notice: @escaping (String) async throws(SQLError) -> Void, nextTransaction: @escaping NextTransaction
   ) async throws(SQLError) {
     self.rowsPerTransaction = rowsPerTransaction
     self.isFinal = isFinal
     self.nextTransaction = nextTransaction
-    (table, sources, filter) = (target.table, target.sources, target.filter)
+    self.notice = notice
+    self.target = target
+    table = target.table
     self.executor = executor
     self.activity = activity
     fields = CopyFields(target.positions, of: table, executor.evaluation, options.encoding)
     try options.requireNamedColumns(among: fields.names)
+    if options.skipsBadRows { rejects = try CopyRejects(target, fields, options, executor.evaluation) }
     var budget = CostBudget()
-    budget.charge(sources)
-    budget.charge(filter)
+    budget.charge(target.sources)
+    budget.charge(target.filter)
     budget.charge(checksOf: table)
     budget.charge(table.indexes)
     self.loop = budget.holds ? loop : queryLoop
@@ -105,7 +110,7 @@ final class CopyLoader {
   private func nextRow() throws(SQLError) -> CopyRow? {
     do { return try reader.next() } catch {
       // A bad value in an earlier line comes first.
-      for row in batch { _ = try fields.values(of: row, readBy: reader) }
+      for row in batch where rejects == nil { _ = try fields.values(of: row, readBy: reader) }
       throw error
     }
   }
@@ -120,6 +125,7 @@ final class CopyLoader {
         try await load.finish { error, line in error.in("COPY \(name), line \(line)") }
       }
     }
+    if let summary = rejects?.summary { try await notice(summary) }
     try await endStatement()
   }
 
@@ -172,13 +178,25 @@ final class CopyLoader {
     throw withCommittedCount(failure)
   }
 
+  private func dropRejects(by given: CopyRejects) async throws(SQLError) {
+    let (counted, result) = try await queryLoop.compute { [batch] () throws(SQLError) in
+      var rejects = given
+      let result = try rejects.screen(batch)
+      return (rejects, result)
+    }
+    rejects = counted
+    batch = result.kept
+    batchBytes = 0
+    for text in result.notices { try await notice(text) }
+  }
+
   private func send() async throws(SQLError) {
+    if let rejects { try await dropRejects(by: rejects) }
     guard let first = batch.first, let last = batch.last else { return }
     let lines = first.line == last.line ? "line \(first.line)" : "lines \(first.line) to \(last.line)"
     if rowsPerTransaction > 0, sentCount - committedCount + batch.count > rowsPerTransaction { try await commit() }
     let rows = CopyBatch(
-      batch[...], fields, reader, RowMaker(table: table, executor: executor), sources, filter, inserter,
-      executor.evaluation,
+      batch[...], fields, reader, RowMaker(table: table, executor: executor), target, inserter, executor.evaluation,
       activity)
     (batch, batchBytes) = ([], 0)
     sentCount += rows.count
@@ -226,7 +244,7 @@ final class CopyLoader {
     try await endStatement()
     let reached = loadedCount
     executor = try await nextTransaction()
-    inserter = try await RowInserter(into: table, sources, executor)
+    inserter = try await RowInserter(into: table, target.sources, executor)
     (committedCount, sentCount) = (reached, reached)
   }
 

@@ -9,6 +9,7 @@ import Values
 struct CopyOptions: Sendable {
   enum Format: Sendable { case text, csv, binary }
   enum Header: Sendable { case none, present, match }
+  enum Verbosity: String, Sendable { case silent, `default`, verbose }
   enum Columns: Sendable {
     case none
     case all
@@ -35,9 +36,15 @@ struct CopyOptions: Sendable {
   var encoding: ClientEncoding
   /// All rows of a new table become visible at once anyway, so this only demands such a table.
   var freezes = false
+  /// A field of this text asks for its column's default.
+  var defaultMarker: [UInt8]?
+  /// `ON_ERROR ignore`.
+  var skipsBadRows = false
+  var rejectLimit: Int?
+  var verbosity = Verbosity.default
 
   /// - Throws: 42601, 22023 or 0A000, in PostgreSQL's words.
-  init(_ options: [OptionSyntax], isFrom: Bool, clientEncoding: ClientEncoding) throws(SQLError) {
+  init(_ options: [OptionSyntax], isFrom: Bool, clientEncoding: ClientEncoding, in dialect: Dialect) throws(SQLError) {
     encoding = clientEncoding
     var seen: Set<String> = []
     for option in options {
@@ -60,9 +67,9 @@ struct CopyOptions: Sendable {
       case "header": try setHeader(option, isFrom: isFrom)
       case "quote": quoteText = try Self.text(option)
       case "escape": escapeText = try Self.text(option)
-      case "force_quote": forceQuote = try Self.columns(option)
-      case "force_not_null": forceNotNull = try Self.columns(option)
-      case "force_null": forceNull = try Self.columns(option)
+      case "force_quote": forceQuote = try Self.columns(option, takesStar: true)
+      case "force_not_null": forceNotNull = try Self.columns(option, takesStar: dialect >= .postgres18)
+      case "force_null": forceNull = try Self.columns(option, takesStar: dialect >= .postgres18)
       case "encoding":
         guard let named = try ClientEncoding.supported(Self.text(option)) else {
           throw SQLError(
@@ -71,13 +78,67 @@ struct CopyOptions: Sendable {
         }
         // Text in the binary format is always in the client's encoding.
         if format != .binary { encoding = named }
-      default: throw SQLError(.syntaxError, "option \"\(option.name)\" not recognized", at: option.location)
+      default:
+        guard dialect >= .postgres18, try setLater(option, isFrom: isFrom) else {
+          throw SQLError(.syntaxError, "option \"\(option.name)\" not recognized", at: option.location)
+        }
       }
     }
     try check(seen, isFrom: isFrom)
     if let quoteText { quote = try Self.character(quoteText, of: "quote") }
     escape = try escapeText.map { text throws(SQLError) in try Self.character(text, of: "escape") } ?? quote
     try checkCharacters()
+    try checkLater()
+  }
+
+  /// - Returns: false for an option that PostgreSQL 16 to 18 do not add.
+  private mutating func setLater(_ option: OptionSyntax, isFrom: Bool) throws(SQLError) -> Bool {
+    func invalid(_ message: String) -> SQLError { SQLError(.invalidParameterValue, message, at: option.location) }
+    switch option.name {
+    case "default":
+      defaultMarker = Array(try Self.text(option).utf8)
+      guard isFrom else { throw SQLError(.featureNotSupported, "COPY DEFAULT cannot be used with COPY TO") }
+    case "on_error":
+      let action = try Self.text(option)
+      guard isFrom else { throw invalid("COPY ON_ERROR cannot be used with COPY TO") }
+      guard ["stop", "ignore"].contains(action.lowercased()) else {
+        throw invalid("COPY ON_ERROR \"\(action)\" not recognized")
+      }
+      skipsBadRows = action.lowercased() == "ignore"
+    case "log_verbosity":
+      let name = try Self.text(option)
+      guard let known = Verbosity(rawValue: name.lowercased()) else {
+        throw invalid("COPY LOG_VERBOSITY \"\(name)\" not recognized")
+      }
+      verbosity = known
+    case "reject_limit":
+      let text = try Self.text(option)
+      guard let limit = Int(text) else {
+        throw SQLError(.invalidTextRepresentation, "invalid input syntax for type bigint: \"\(text)\"")
+      }
+      guard limit > 0 else { throw invalid("REJECT_LIMIT (\(limit)) must be greater than zero") }
+      rejectLimit = limit
+    default: return false
+    }
+    return true
+  }
+
+  private func checkLater() throws(SQLError) {
+    if format == .binary, skipsBadRows { throw SQLError(.syntaxError, "only ON_ERROR STOP is allowed in BINARY mode") }
+    if rejectLimit != nil, !skipsBadRows {
+      throw SQLError(.invalidParameterValue, "COPY REJECT_LIMIT requires ON_ERROR to be set to IGNORE")
+    }
+    guard let marker = defaultMarker else { return }
+    if format == .binary { throw SQLError(.syntaxError, "cannot specify DEFAULT in BINARY mode") }
+    if marker.contains(10) || marker.contains(13) {
+      throw SQLError(.invalidParameterValue, "COPY default representation cannot use newline or carriage return")
+    }
+    if marker.contains(delimiter) || format == .csv && marker.contains(quote) {
+      throw SQLError(.featureNotSupported, "COPY delimiter and quote must not appear in the DEFAULT specification")
+    }
+    if marker == null {
+      throw SQLError(.featureNotSupported, "NULL specification and DEFAULT specification cannot be the same")
+    }
   }
 
   /// - Throws: 42P10 where an option names a column that is not copied.
@@ -183,9 +244,9 @@ struct CopyOptions: Sendable {
     return bytes[0]
   }
 
-  private static func columns(_ option: OptionSyntax) throws(SQLError) -> Columns {
+  private static func columns(_ option: OptionSyntax, takesStar: Bool) throws(SQLError) -> Columns {
     switch option.value {
-    case .star where option.name == "force_quote": return .all
+    case .star where takesStar: return .all
     case .list(let names): return .some(names)
     default:
       throw SQLError(

@@ -6,6 +6,8 @@ struct CopyRow {
   var fields: [String?]
   /// The same of binary input, which has no texts.
   var binary: [ArraySlice<UInt8>?] = []
+  /// The places of the fields that ask for their column's default. They are nil.
+  var defaulted: [Int] = []
   /// The line's number, from 1, and its bytes, for error messages.
   var line: Int
   var raw: ArraySlice<UInt8>
@@ -81,8 +83,9 @@ struct CopyReader {
         continue
       }
       do throws(SQLError) {
-        let fields = options.format == .csv ? try csvFields(raw) : try textFields(raw)
-        return CopyRow(fields: try checked(fields, raw), line: line, raw: raw)
+        var defaulted: [Int] = []
+        let fields = try fields(of: raw, defaulted: &defaulted)
+        return CopyRow(fields: try checked(fields, raw), defaulted: defaulted, line: line, raw: raw)
       } catch { throw error.in(context(raw)) }
     }
     return nil
@@ -196,7 +199,9 @@ struct CopyReader {
   }
 
   private func checkHeader(_ raw: ArraySlice<UInt8>) throws(SQLError) {
-    let names = options.format == .csv ? try csvFields(raw) : try textFields(raw)
+    var defaulted: [Int] = []
+    var names = try fields(of: raw, defaulted: &defaulted)
+    for place in defaulted { names[place] = options.defaultMarker.map { String(decoding: $0, as: UTF8.self) } }
     guard names.count == columns.count else {
       throw SQLError(
         .badCopyFileFormat, "wrong number of fields in header line: got \(names.count), expected \(columns.count)"
@@ -233,7 +238,11 @@ struct CopyReader {
 
   // MARK: - Fields
 
-  private func textFields(_ raw: ArraySlice<UInt8>) throws(SQLError) -> [String?] {
+  private func fields(of raw: ArraySlice<UInt8>, defaulted: inout [Int]) throws(SQLError) -> [String?] {
+    options.format == .csv ? try csvFields(raw, &defaulted) : try textFields(raw, &defaulted)
+  }
+
+  private func textFields(_ raw: ArraySlice<UInt8>, _ defaulted: inout [Int]) throws(SQLError) -> [String?] {
     var fields: [String?] = []
     fields.reserveCapacity(columns.count)
     var start = raw.startIndex
@@ -243,6 +252,9 @@ struct CopyReader {
       if index >= raw.endIndex || raw[index] == options.delimiter {
         let field = raw[start..<min(index, raw.endIndex)]
         if field.elementsEqual(options.null) {
+          fields.append(nil)
+        } else if options.defaultMarker?.elementsEqual(field) == true {
+          defaulted.append(fields.count)
           fields.append(nil)
         } else {
           fields.append(try TextFormat.utf8Text(hasEscapes ? Self.unescaped(field)[...] : field))
@@ -308,7 +320,7 @@ struct CopyReader {
     }
   }
 
-  private func csvFields(_ raw: ArraySlice<UInt8>) throws(SQLError) -> [String?] {
+  private func csvFields(_ raw: ArraySlice<UInt8>, _ defaulted: inout [Int]) throws(SQLError) -> [String?] {
     var fields: [String?] = []
     fields.reserveCapacity(columns.count)
     var field: [UInt8] = []
@@ -326,6 +338,10 @@ struct CopyReader {
         let name = fields.count < columns.count ? columns[fields.count] : ""
         var isNull = !wasQuoted && field == options.null && !options.forceNotNull.contains(name)
         if wasQuoted, field == options.null, options.forceNull.contains(name) { isNull = true }
+        if !wasQuoted, field == options.defaultMarker {
+          defaulted.append(fields.count)
+          isNull = true
+        }
         fields.append(isNull ? nil : try TextFormat.utf8Text(field[...]))
         if index >= raw.endIndex { return fields }
         field.removeAll(keepingCapacity: true)

@@ -44,4 +44,20 @@ struct CopyTarget {
     }
     filter = bound
   }
+
+  /// The sources of a row in which some fields ask for their defaults.
+  /// - Throws: 22P04 for a column that has none.
+  func sources(defaulting places: [Int]) throws(SQLError) -> [ColumnSource] {
+    var own = sources
+    for place in places {
+      let column = table.columns[positions[place]]
+      guard column.insertedDefault != nil else {
+        throw SQLError(
+          .badCopyFileFormat, "unexpected default marker in COPY data",
+          detail: "Column \"\(column.name)\" has no default value.")
+      }
+      own[positions[place]] = ColumnSource(defaultOf: column)
+    }
+    return own
+  }
 }

@@ -39,7 +39,7 @@ struct StatementPreparation {
     {
       return try prepare(known, session)
     }
-    return try prepare(try statement(of: try SQLParser.parse(sql), given), session)
+    return try prepare(try statement(of: try SQLParser.parse(sql, in: session.facts.dialect), given), session)
   }
 
   private static func type(of oid: UInt32, _ session: isolated SQLSession) throws(SQLError) -> SQLType {

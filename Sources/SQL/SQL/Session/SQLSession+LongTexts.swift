@@ -1,5 +1,6 @@
 import Executor
 import Plan
+import SessionState
 import Syntax
 import Values
 
@@ -9,8 +10,10 @@ extension SQLSession {
   private static let bindingsMax = 4
 
   func script(ofAnyLength sql: String) async throws(SQLError) -> ParsedScript {
-    guard sql.utf8.count > ParsedScript.shortTextBytesMax else { return try SQLParser.parse(sql) }
-    let script = try await queryLoop.compute { () throws(SQLError) in try SQLParser.parse(sql) }
+    guard sql.utf8.count > ParsedScript.shortTextBytesMax else { return try SQLParser.parse(sql, in: facts.dialect) }
+    let script = try await queryLoop.compute { [dialect = facts.dialect] () throws(SQLError) in
+      try SQLParser.parse(sql, in: dialect)
+    }
     try await Pace.breathe()
     return script
   }

@@ -334,8 +334,7 @@ final class StatementRun {
     let plan = execution.plan
     session.transaction?.noteWrite(of: count, inWith: inWith, by: plan)
     let compiled = CompiledWrites.of(plan)
-    guard let table = compiled.table else { return end(selecting: rows(), session) }
-    guard let tag = compiled.tag else { return end(with: .command(tag: "MERGE \(count)"), session) }
+    guard let table = compiled.table, let tag = compiled.tag else { return end(selecting: rows(), session) }
     session.transaction?.rowsChanged.change(table, default: RowChanges()) { $0.add(count, by: tag) }
     guard let columns = plan.columns else { return end(with: .command(tag: tag.tag(count: count)), session) }
     return end(with: .rows(rows(), columns: columns, tag, count: count), session)

@@ -65,14 +65,18 @@ final class SessionTexts {
 
   /// Those of a text in a Parse message.
   func cachedStatements(of sql: String, in session: isolated SQLSession) throws(SQLError) -> [CachedStatement] {
-    if let known = knownStatements(of: sql, session) { known } else { cache.add(try SQLParser.parse(sql), of: sql) }
+    if let known = knownStatements(of: sql, session) {
+      known
+    } else {
+      cache.add(try SQLParser.parse(sql, in: session.facts.dialect), of: sql)
+    }
   }
 
   private func statements(ofPlain sql: String, _ session: isolated SQLSession) throws(SQLError) -> [Portal] {
     let known = knownStatements(of: sql, session)
     var script: ParsedScript?
     if known == nil, let portal = try lifted(sql, script: &script, session) { return [portal] }
-    if known == nil, script == nil { script = try SQLParser.parse(sql) }
+    if known == nil, script == nil { script = try SQLParser.parse(sql, in: session.facts.dialect) }
     let statements = known ?? script.map { cache.add($0, of: sql) } ?? []
     return statements.map { Portal(statement: $0, parameters: [], columns: nil) }
   }
@@ -126,7 +130,7 @@ final class SessionTexts {
     guard session.limits.lifting != .never, session.mayUseLiftedPlans, let text = TextShape(sql) else { return nil }
     let scope = currentScope(of: session)
     func parsed() throws(SQLError) -> ParsedScript.Statement? {
-      if script == nil { script = try SQLParser.parse(sql) }
+      if script == nil { script = try SQLParser.parse(sql, in: session.facts.dialect) }
       return script?.statements.count == 1 ? script?.statements[0] : nil
     }
     let shape = try shape(of: text, in: scope, session, parsed)

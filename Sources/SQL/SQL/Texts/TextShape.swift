@@ -26,7 +26,9 @@ struct TextShape {
       let range = token.start..<token.end
       let kind: Unicode.Scalar
       switch token.kind {
-      case .number: kind = integer(at: range).map { $0 <= Int32.max ? "i" : "l" } ?? "n"
+      case .number:
+        kind = integer(at: range).map { $0 <= Int32.max ? "i" : "l" } ?? "n"
+        if kind == "n", bytes.laterSpelling(in: token) != nil { return nil }
       case .string where bytes[token.start] == Self.quote:
         guard bytes[range].count(where: { $0 == Self.quote }).isMultiple(of: 2) else { return nil }
         kind = "s"

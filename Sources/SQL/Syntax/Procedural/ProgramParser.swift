@@ -9,6 +9,7 @@ struct ProgramParser {
   /// The blocks and loops around the current place, the innermost last.
   var labels: [(name: String?, isLoop: Bool)] = []
   let function: FunctionDescriptor
+  let dialect: Dialect
   var depth = 0
 
   /// Statements within each other. The parser recurses on the stack.
@@ -200,7 +201,9 @@ struct ProgramParser {
   ///   - others: variables that it reads besides.
   mutating func fragment(_ sql: String, reading range: Range<Int>, and others: [Int] = []) throws(SQLError) -> Fragment
   {
-    guard let statement = try SQLParser.parse(sql).statements.first else { throw text.failure("missing SQL statement") }
+    guard let statement = try SQLParser.parse(sql, in: dialect).statements.first else {
+      throw text.failure("missing SQL statement")
+    }
     let written = Set(range.compactMap(text.name(at:)))
     let mentioned = Set(names.entries.filter { written.contains($0.name) }.map(\.variable) + others)
     if statement.parameterCount > function.declaredParameters.count, !statement.syntax.isPreparation {
@@ -241,12 +244,12 @@ extension StatementSyntax {
 
 extension Program {
   /// - Throws: 42601 and its kin, with the line in the context.
-  package init(_ function: FunctionDescriptor) throws(SQLError) {
+  package init(_ function: FunctionDescriptor, in dialect: Dialect = .postgres18) throws(SQLError) {
     guard function.traits.language == .plpgsql else {
-      self.init(statements: try SQLParser.parse(function.body).statements, of: function)
+      self.init(statements: try SQLParser.parse(function.body, in: dialect).statements, of: function)
       return
     }
-    var parser = ProgramParser(text: ProgramText(function.body), function: function)
+    var parser = ProgramParser(text: ProgramText(function.body), function: function, dialect: dialect)
     do throws(SQLError) {
       try parser.parse()
     } catch {

@@ -103,6 +103,8 @@ extension ClusterTests {
       arguments: [
         "CREATE VIEW v AS SELECT array_sort(ARRAY[k]) FROM t", "CREATE INDEX ON t (to_bin(k))",
         "ALTER TABLE t ADD CHECK (erf(k) < 1)", "ALTER TABLE t ALTER k SET DEFAULT random_normal()",
+        "ALTER TABLE t ADD twice int GENERATED ALWAYS AS (k * 2)", "CREATE VIEW v AS SELECT k::text IS JSON FROM t",
+        "CREATE TABLE r (k int4range, at daterange, UNIQUE (k, at WITHOUT OVERLAPS))",
         "CREATE POLICY p ON t USING (to_oct(k) = '1')",
         "CREATE FUNCTION f() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN to_bin(1); END'",
       ])

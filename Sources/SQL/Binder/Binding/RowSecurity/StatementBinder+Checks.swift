@@ -30,16 +30,20 @@ struct WrittenRelation {
   init(_ change: StatementSyntax, _ context: BindingContext) {
     var read: [ExpressionSyntax?] = []
     let target: RelationSyntax
+    let versions: RowVersionNames
     switch change {
     case .insert(let insert):
       (command, target) = (.insert, insert.relation)
+      versions = insert.versionNames
       read = insert.returning.map(\.value)
       readsRows = insert.onConflict.map { $0.elements != nil || $0.constraint != nil } ?? false
     case .update(let update):
       (command, target) = (.update, update.relation)
+      versions = update.versionNames
       read = [update.filter] + (update.assignments + update.returning).map(\.value)
     case .delete(let delete):
       (command, target) = (.delete, delete.relation)
+      versions = delete.versionNames
       read = [delete.filter] + delete.returning.map(\.value)
     default: return
     }
@@ -51,6 +55,7 @@ struct WrittenRelation {
       guard !context.isStored, let columns, let first = names.first, !names.contains(target.alias ?? target.name) else {
         return true
       }
+      if context.dialect >= .postgres18, [versions.old ?? "old", versions.new ?? "new"].contains(first) { return true }
       return columns.contains { $0.name == first } || Self.systemColumns.contains(first)
     }
     readsRows = readsRows || read.contains { $0?.mayReadRow(mayBeTarget) ?? false }
@@ -179,7 +184,8 @@ extension StatementBinder {
     return checks
   }
 
-  private mutating func checkOptions(_ subject: CheckedRow) throws(SQLError) -> [BoundCheck] {
+  /// Those of the views that the statement writes through.
+  mutating func checkOptions(_ subject: CheckedRow) throws(SQLError) -> [BoundCheck] {
     var (checks, isCascaded): ([BoundCheck], Bool) = ([], false)
     for own in written.views {
       let option = own.view.traits.checkOption

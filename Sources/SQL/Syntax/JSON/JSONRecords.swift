@@ -55,13 +55,9 @@ package struct JSONRecords {
   private func value(of column: Column) -> ExpressionSyntax {
     let name = ExpressionSyntax.constant(.string(column.name), at: nil)
     let object = ExpressionSyntax.column([Self.object, Self.object], at: nil)
-    var sample = ExpressionSyntax.cast(.constant(.null, at: nil), column.type, at: nil)
-    if (try? TypeCatalog.named(column.type.names.last ?? "")) == nil {
-      // Only the type is wanted, and a domain may refuse NULL. The cast of the result checks its rules.
-      let never = ExpressionSyntax.cast(.constant(.null, at: nil), TypeNameSyntax(catalogName: "bool"), at: nil)
-      sample = .caseWhen(nil, [(condition: never, result: sample, at: nil)], otherwise: nil, at: nil)
-    }
-    let field = FunctionCallSyntax(name: ["pg_catalog", "apus_json_field"], arguments: [object, name, sample])
+    // The cast of the result checks the rules of a domain.
+    let field = FunctionCallSyntax(
+      name: ["pg_catalog", "apus_json_field"], arguments: [object, name, column.type.nullValue])
     return .cast(.call(field), column.type, at: nil)
   }
 
@@ -71,6 +67,14 @@ package struct JSONRecords {
 }
 
 extension TypeNameSyntax {
+  /// A NULL of this type, also where it is a domain that refuses NULL.
+  var nullValue: ExpressionSyntax {
+    let null = ExpressionSyntax.cast(.constant(.null, at: nil), self, at: nil)
+    if (try? TypeCatalog.named(names.last ?? "")) != nil { return null }
+    let never = ExpressionSyntax.cast(.constant(.null, at: nil), TypeNameSyntax(catalogName: "bool"), at: nil)
+    return .caseWhen(nil, [(condition: never, result: null, at: nil)], otherwise: nil, at: nil)
+  }
+
   /// A type of the system.
   package init(catalogName name: String) { self.init(names: ["pg_catalog", name], modifiers: [], isArray: false) }
 

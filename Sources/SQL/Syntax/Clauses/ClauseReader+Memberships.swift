@@ -1,0 +1,34 @@
+/// One of the options that PostgreSQL 16 gave to `GRANT role`, such as `INHERIT TRUE`.
+struct MembershipOption {
+  var offset: Int
+  var name: String
+  var isOn: Bool
+}
+
+/// Every dialect takes these options, since the dumps of later versions have them for each membership.
+extension ClauseReader {
+  mutating func readMembershipOptions(of statement: Range<Int>) {
+    guard let with = statement.first(where: { text.isWord($0, among: ["with", "on"]) }), text.isWord(with, "with")
+    else { return }
+    var found: [MembershipOption] = []
+    var next = with
+    repeat {
+      guard let option = membershipOption(at: next + 1) else { return }
+      found.append(option)
+      next += 3
+    } while text.isMark(next, ",")
+    // Every grammar has this one.
+    if found.count == 1, text.has("admin", "option", at: with + 1) { return }
+    clauses.membershipOptions += found
+    text.blank(with..<next)
+  }
+
+  private func membershipOption(at index: Int) -> MembershipOption? {
+    let names: [StaticString] = ["admin", "inherit", "set"]
+    let isOn = text.isWord(index + 1, among: ["true", "option"])
+    guard let name = names.first(where: { text.isWord(index, $0) }), isOn || text.isWord(index + 1, "false") else {
+      return nil
+    }
+    return MembershipOption(offset: text.offset(index), name: name.description, isOn: isOn)
+  }
+}
