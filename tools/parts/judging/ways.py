@@ -64,14 +64,15 @@ def administer(server: Server, database: str, *statements: str) -> None:
 
 @contextmanager
 def benches(
-    ways: list[Way], directory: Path, port: int, timeout: float, reads_stream: bool
+    ways: list[Way], directory: Path, port: int, timeout: float, reads_stream: bool, dialect: int
 ) -> Iterator[tuple[Bench, dict[Way, Bench]]]:
     """PostgreSQL's bench, and that of each way."""
-    common = (f"CREATE DATABASE {DATABASE}", f"CREATE ROLE {ROLE}")
+    common = (*servers.creation(DATABASE, dialect), f"CREATE ROLE {ROLE}")
     # A rule that keeps the rows from the client's node also keeps their stream from it.
     spaces = [f"CREATE TABLESPACE {name} WITH (survive = 'zone')" for name in TABLESPACES] if reads_stream else tablespaces()
     with ExitStack() as stack:
-        postgresql = stack.enter_context(servers.postgresql(directory, port + 10, "-c wal_level=logical"))
+        programs = servers.programs_of(dialect)
+        postgresql = stack.enter_context(servers.postgresql(directory, port + 10, "-c wal_level=logical", programs))
         administer(postgresql, "postgres", *common)
         administer(postgresql, DATABASE, REWRITE)
         reference = stack.enter_context(closing(Bench(postgresql, timeout, "SET deadlock_timeout = '50ms'")))

@@ -59,14 +59,16 @@ def spares_rows(way: str, seed: int, shapes: frozenset[str]) -> bool:
 
 
 @contextmanager
-def sessions(schema: Shop | Clinic, ways: list[str], port: int, timeout: float) -> Iterator[tuple[Session, dict[str, Session]]]:
+def sessions(
+    schema: Shop | Clinic, ways: list[str], port: int, timeout: float, dialect: int = servers.DIALECTS[0]
+) -> Iterator[tuple[Session, dict[str, Session]]]:
     """PostgreSQL's session, and that of each way."""
     with ExitStack() as stack:
         directory = Path(stack.enter_context(TemporaryDirectory(prefix="apus-queries-")))
         directory.chmod(0o755)
         settings = "-c max_parallel_workers_per_gather=0 -c random_page_cost=1.1 -c work_mem=64MB"
         starts = {
-            "postgresql": servers.postgresql(directory, port + 10, settings),
+            "postgresql": servers.postgresql(directory, port + 10, settings, servers.programs_of(dialect)),
             "single": servers.apus(directory / "single", port, 1, is_built=True),
             "split": servers.apus(directory / "split", port + 1, 3, is_built=True),
             "spread": servers.apus(directory / "spread", port + 4, 3, is_built=True),
@@ -83,7 +85,7 @@ def sessions(schema: Shop | Clinic, ways: list[str], port: int, timeout: float) 
             server = running[name]
             if layout not in loaded:
                 loaded.add(layout)
-                administer(server, first_database, f"CREATE DATABASE {layout}")
+                administer(server, first_database, *servers.creation(layout, dialect))
                 with closing(Session(server.port, layout, timeout=600)) as loader:
                     places = {"split": TABLESPACES, "spread": ("pg_default",), "thirds": ("pg_default",)}.get(layout, ())
                     if isinstance(schema, Shop):

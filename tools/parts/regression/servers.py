@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
@@ -13,6 +14,7 @@ from .client import Session
 
 ROOT = Path(__file__).resolve().parents[3]
 PG_BIN = Path("/usr/lib/postgresql/15/bin")
+DIALECTS = (15, 18)
 
 
 def run(*command: str | Path, cwd: Path | None = None) -> str:
@@ -20,6 +22,27 @@ def run(*command: str | Path, cwd: Path | None = None) -> str:
     if done.returncode != 0:
         sys.exit(f"error: {' '.join(map(str, command))}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
     return done.stdout
+
+
+def install(release: int, home: Path) -> Path:
+    """The programs of a PostgreSQL from conda-forge. Not in the repository, which the server's user may be unable to read."""
+    place = home / f"apus-postgresql-{release}"
+    if not place.exists():
+        if not shutil.which("micromamba"):
+            sys.exit(f"error: release {release} comes from conda-forge, which needs micromamba on the PATH")
+        run("micromamba", "create", "-q", "-y", "-p", place, "-c", "conda-forge", f"postgresql={release}")
+    return place / "bin"
+
+
+def programs_of(dialect: int) -> Path:
+    """The programs of the PostgreSQL that specifies a dialect."""
+    return PG_BIN if dialect == DIALECTS[0] else install(dialect, Path(tempfile.gettempdir()))
+
+
+def creation(database: str, dialect: int) -> list[str]:
+    """The statements that make a database of a dialect. PostgreSQL ignores the setting."""
+    choice = [] if dialect == DIALECTS[0] else [f"ALTER DATABASE {database} SET apus.postgres_version = {dialect}"]
+    return [f"CREATE DATABASE {database}", *choice]
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from parts.hosting.hosts import ROOT, require, run, wait_until
 from parts.hosting.site import NODES, Site
-from parts.regression.servers import postgresql
+from parts.regression.servers import install, postgresql
 from parts.trials.common import require_equal, start
 
 RELEASES = (13, 18)
@@ -49,15 +49,6 @@ TIMEOUTS = {
 }
 LEFT_BEHIND = """SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication
   UNION ALL SELECT application_name FROM pg_stat_activity WHERE usename = 'mover'"""
-
-
-def install(release: int, home: Path) -> Path:
-    """Not into the repository, which the server's user may be unable to read."""
-    place = home / f"postgresql-{release}"
-    if not place.exists():
-        require(shutil.which("micromamba"), f"release {release} comes from conda-forge, which needs micromamba on the PATH")
-        run("micromamba", "create", "-q", "-y", "-p", place, "-c", "conda-forge", f"postgresql={release}")
-    return place / "bin"
 
 
 class Import:
