@@ -51,13 +51,33 @@ extension ClusterTests {
           sql "$server" -c 'DROP DATABASE dumped_18' -c 'DROP DATABASE restored_18'
         done
         """
+      try run(script, with: "dialect-18.sql")
+    }
+
+    @Test("skips and fills in the rows of COPY as PostgreSQL 18 does", .enabled(if: ReferenceServer.offers18))
+    func copyOptions() throws {
+      let script = """
+        PATH=$4/bin:$PATH
+        said() {
+          psql -Xq "$1" -c 'CREATE DATABASE copied_18' -c 'ALTER DATABASE copied_18 SET apus.postgres_version = 18'
+          psql -X "$1 dbname=copied_18" -f "$2" 2>&1
+          psql -Xq "$1" -c 'DROP DATABASE copied_18'
+        }
+        expected=$(said "$1" "$3")
+        grep -q '3 rows were skipped' <<< "$expected" && diff <(echo "$expected") <(said "$2" "$3")
+        """
+      try run(script, with: "copy-18.sql")
+    }
+
+    /// The script gets the addresses of PostgreSQL 18 and of Apus, the fixture's path, and the home of PostgreSQL's programs.
+    private func run(_ script: String, with fixture: String) throws {
       let arguments = [
         "host=\(try ReferenceServer.running18().host) user=apus dbname=postgres",
         "host=127.0.0.1 port=\(try SharedCluster.running().sqlPort) user=apus dbname=apus",
-        SharedCluster.repository.appending(path: "Tests/Product/ClusterTests/Fixtures/dump/dialect-18.sql").path,
+        SharedCluster.repository.appending(path: "Tests/Product/ClusterTests/Fixtures/dump/\(fixture)").path,
         ReferenceServer.home18,
       ]
-      let done = try Program.run("/bin/bash", ["-c", script, "dumps"] + arguments)
+      let done = try Program.run("/bin/bash", ["-c", script, "script"] + arguments)
       #expect(done.status == 0, "\(done.text)")
     }
 
