@@ -119,7 +119,23 @@ extension FunctionLibrary {
     }
   }
 
+  /// An interval has weeks, and the quarters of a negative one are negative.
+  private static func field(_ unit: Datum, of value: Datum) throws(SQLError) -> Numeric {
+    let interval = try value.interval()
+    switch DateTimeUnit(named: try unit.string()) {
+    case .week: return Numeric(Int64(interval.days / 7))
+    case .quarter where interval.months < 0: return Numeric(Int64(interval.months % 12 / 3 - 1))
+    default: return try DateTime.extract(try unit.string(), from: interval)
+    }
+  }
+
   private mutating func defineTimesOf18() {
+    binary(.id(FunctionID(6204).changedIn18.rawValue)) { (unit, interval) throws(SQLError) in
+      .numeric(try Self.field(unit, of: interval))
+    }
+    binary(.id(FunctionID(1172).changedIn18.rawValue)) { (unit, interval) throws(SQLError) in
+      .float8(try Self.field(unit, of: interval).toDouble)
+    }
     for (name, isAdded) in [("pl", true), ("mi", false)] {
       defineShift(Routine(name: "timestamptz_\(name)_interval_at_zone"), isAdded: isAdded)
     }

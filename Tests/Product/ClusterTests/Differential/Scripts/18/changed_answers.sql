@@ -26,3 +26,4 @@ SELECT relid::regclass, attrs, pg_get_expr(qual, relid) FROM (SELECT (pg_get_pub
 SELECT pubname, relid::regclass, attrs, pubid = p.oid FROM pg_publication p, LATERAL pg_get_publication_tables(p.pubname)
 SELECT pubname, tablename, attnames FROM pg_publication_tables
 DROP PUBLICATION roots, leaves
+SELECT m, extract(quarter FROM make_interval(months => m)), extract(week FROM m * interval '3 days'), date_part('weeks', m * interval '3 days'), date_part('day', m * interval '3 days') FROM generate_series(-14, 14) m
