@@ -131,6 +131,8 @@ package enum ClusterVersion {
   package static let alteredMembers: UInt32 = 14
   /// A database may have the dialect of PostgreSQL 18: its functions, and names of `NOT NULL` constraints.
   package static let dialects: UInt32 = 14
+  /// `PendingTable.State.Cause.creation`.
+  package static let notedCreations: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -42,8 +42,7 @@ extension CatalogPlanner {
     if let owner, !plan.isEmpty {
       // The commit checks the objects. The nodes make the replicas before that.
       try view.checkNewReplicas(of: plan)
-      let isLoad = if case .truncate(_, let isLoad) = change.unwrapped { isLoad } else { false }
-      return .plan(pending(plan, of: owner, isLoad: isLoad))
+      return .plan(pending(plan, of: owner, cause: cause(of: change)))
     }
     try check(plan)
     return .plan(plan)
@@ -118,8 +117,16 @@ extension CatalogPlanner {
 
   // MARK: Beside the catalog
 
+  private func cause(of change: CatalogChange) -> PendingTable.State.Cause {
+    switch change.unwrapped {
+    case .truncate(_, isLoad: true): .load
+    case .createTable where catalog.clusterVersion >= ClusterVersion.notedCreations: .creation
+    default: .change
+    }
+  }
+
   /// The same change, for its owner alone. Tablets are made at once, so that rows can be written to them.
-  private func pending(_ plan: Plan, of owner: CatalogChangeRequest.Owner, isLoad: Bool) -> Plan {
+  private func pending(_ plan: Plan, of owner: CatalogChangeRequest.Owner, cause: PendingTable.State.Cause) -> Plan {
     var result = Plan()
     result.skipped = plan.skipped
     var changed: [(id: TableID, table: TableDescriptor?)] = []
@@ -157,7 +164,7 @@ extension CatalogPlanner {
         entry.lastVersion += 1
         state?.version = entry.lastVersion
       }
-      entry.states.append(PendingTable.State(statement: owner.statement, table: state, isLoad: isLoad))
+      entry.states.append(PendingTable.State(statement: owner.statement, table: state, cause: cause))
       result.puts.append(.pending(id, entry))
     }
     return result
@@ -196,7 +203,7 @@ extension CatalogPlanner {
         }
         // A table that was attached and detached again is another one over the same rows.
         let isNew = catalog.isPrivate(id, to: owner) || table.isStored && pending.states.contains { $0.table == nil }
-        if hasNewKey || isNew { table.readableFrom = time }
+        if hasNewKey || isNew && !catalog.isAsCreated(id) { table.readableFrom = time }
         if table.isStored { stored.append(table) }
         if let base = catalog.tables[id],
           let lost = catalog.droppedNumber(of: base, by: owner) ?? attachedNumber(of: table, by: owner).map({ -$0 })

@@ -27,14 +27,22 @@ package struct PendingTable: Sendable {
   }
 
   package struct State: Sendable {
+    /// Its number is the state's form, where that has a table. All but the first are from cluster version 14 on.
+    package enum Cause: UInt8, Sendable {
+      case change = 1
+      /// A bulk load has given the empty table new storage.
+      case load
+      /// `CREATE TABLE`.
+      case creation
+    }
+
     /// The owner's statement that made it.
     package var statement: UInt32
     /// Nil where the table was dropped.
     package var table: TableDescriptor?
-    /// Whether a bulk load has given the empty table new storage. From cluster version 14 on.
-    package var isLoad: Bool
-    package init(statement: UInt32, table: TableDescriptor?, isLoad: Bool = false) {
-      self.isLoad = isLoad
+    package var cause: Cause
+    package init(statement: UInt32, table: TableDescriptor?, cause: Cause = .change) {
+      self.cause = cause
       self.statement = statement
       self.table = table
     }
@@ -79,6 +87,15 @@ extension CatalogSnapshot {
     return newest.storage != tables[table]?.storage
   }
 
+  /// Whether a transaction has created a table, or its index with it, and has given it no rows but by ordinary writes. These count
+  /// from the commit on, so the snapshots of before can read the table, and find it empty.
+  package func isAsCreated(_ id: TableID) -> Bool {
+    guard let own = pending[id], own.states[0].cause == .creation, let newest = own.newest else { return false }
+    return newest.readableFrom == .zero && own.states.allSatisfy { $0.table?.storage == newest.storage }
+      && (newest.partitioning == nil || transferredStorages(to: id, by: own.owner).isEmpty)
+      && (newest.indexedTable.map(isAsCreated) ?? true)
+  }
+
   /// The number of a partition that a transaction drops, detaches or empties; nil where the table keeps all.
   package func droppedNumber(of table: TableDescriptor, by owner: TransactionID) -> Int16? {
     guard table.partitioning != nil else { return nil }
@@ -103,8 +120,7 @@ extension ByteWriter {
     writeArray(pending.hiddenIndexes) { $0.writeVarint(UInt64($1.rawValue)) }
     writeArray(pending.states) { writer, state in
       writer.writeVarint(UInt64(state.statement))
-      // 0 without a table, 1 with one, 2 with one that a load has emptied.
-      writer.write(UInt8(state.table == nil ? 0 : state.isLoad ? 2 : 1))
+      writer.write(state.table == nil ? 0 : state.cause.rawValue)
       if let table = state.table { writer.write(table) }
     }
     writeArray(pending.formerValues) { writer, former in
@@ -123,9 +139,11 @@ extension ByteReader {
     let states = try readArray { reader throws(CodingError) in
       let statement: UInt32 = try reader.readNarrow()
       let form = try reader.readByte()
-      guard form <= 2 else { throw .malformed(what: "form of a pending state") }
-      return PendingTable.State(
-        statement: statement, table: form == 0 ? nil : try reader.readTableDescriptor(), isLoad: form == 2)
+      if form == 0 { return PendingTable.State(statement: statement, table: nil) }
+      guard let cause = PendingTable.State.Cause(rawValue: form) else {
+        throw .malformed(what: "form of a pending state")
+      }
+      return PendingTable.State(statement: statement, table: try reader.readTableDescriptor(), cause: cause)
     }
     let former = try readArray { reader throws(CodingError) in
       PendingTable.FormerValue(position: try reader.readSequencePosition(), statement: try reader.readNarrow())

@@ -49,7 +49,7 @@ extension Definer {
   func setExpression(_ value: ExpressionSyntax, of name: String, in found: TableDescriptor, _ changes: SchemaChanges)
     async throws(SQLError)
   {
-    let table = try await changes.lock(found.id)
+    let table = try await changes.hold(found)
     let position = try table.requirePosition(of: name)
     guard table.columns[position].isGenerated else {
       throw SQLError(
@@ -65,6 +65,13 @@ extension Definer {
       value, for: table.columns[position], of: table)
     try await changes.redefine(table.id) { $0.columns[position].defaultValue = generated }
     try await setToDefault(name, in: table, changes)
+    // That update fires no triggers, so it runs no routine of a check, and may skip foreign keys.
+    for check in table.checks where check.isValidated && check.expression.columnsUsed.contains(position) {
+      try await requireAll(table.id, check, changes)
+    }
+    for key in table.foreignKeys where key.isValidated && key.columns.contains(position) {
+      try await requireReferenced(by: key.name, of: table.id, in: key.scope, changes)
+    }
   }
 
   private func setToDefault(_ column: String, in table: TableDescriptor, _ changes: SchemaChanges)

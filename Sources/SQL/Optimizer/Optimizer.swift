@@ -86,6 +86,7 @@ final class Optimizer {
     plan.isJoined = bound.isJoined
     plan.continuesBody = bound.continuesBody
     plan.sourceMark = bound.sourceMark
+    plan.visibility = bound.visibility
     plan.conditions = bound.conditions
     plan.foundColumns = bound.foundColumns
     plan.fixedValues = bound.fixedValues

@@ -79,6 +79,8 @@ package struct ChangePlan<Query: QueryForm>: Sendable {
   package var width: Int
   /// Of a MERGE that keeps the table's rows without a partner: a column that is NULL only in these.
   package var sourceMark: Int?
+  /// Of such a MERGE: those of `conditions` that come from policies and views.
+  package var visibility: [Expression] = []
   /// Whether the search may find a row of the table several times.
   package var isJoined = false
   /// What a row that has changed since the search must still meet, in this order: policies and views, then the statement's condition.
@@ -252,6 +254,7 @@ extension BoundChange {
     search = search.putting(results)
     subqueries = subqueries.putting(results)
     conditions = conditions.map { $0.putting(results) }
+    visibility = visibility.map { $0.putting(results) }
     if var own = direct {
       own.filter = own.filter?.putting(results)
       own.assignments = own.assignments?.putting(results)

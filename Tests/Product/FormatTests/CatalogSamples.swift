@@ -131,7 +131,9 @@ extension Sample {
     pending.hiddenIndexes = [TableID(16_400)]
     pending.formerValues = [PendingTable.FormerValue(position: .before(5), statement: 6)]
     var loaded = pending
-    loaded.states = [PendingTable.State(statement: 1, table: plain, isLoad: true)]
+    loaded.states = [PendingTable.State(statement: 1, table: plain, cause: .load)]
+    var created = pending
+    created.states = [PendingTable.State(statement: 1, table: plain, cause: .creation)]
     var (splitting, linking) = (Example.tablet, Example.tablet)
     (linking.founders, linking.awaitsLink) = ([], true)
     var range = Example.tablet
@@ -150,7 +152,7 @@ extension Sample {
       ("version", .version(300)), ("counters", .counters(CatalogCounters(table: 1, tablet: 2, replica: 3, storage: 4))),
       ("node", .node(Example.node)), ("tablet", .tablet(Example.tablet)), ("splitting tablet", .tablet(splitting)),
       ("sequence position", .sequence(TableID(16_500), .after(-5))), ("pending table", .pending(plain.id, pending)),
-      ("loaded table", .pending(plain.id, loaded)),
+      ("loaded table", .pending(plain.id, loaded)), ("created table", .pending(plain.id, created)),
       ("tablespace", .tablespace(tablespace)),
       ("retired relation", .retired(RetiredRelation(plain, until: Example.time))),
       ("node number", .nodeNumber(NodeNumber(id: NodeID(4), rpcAddress: "h:4", state: .gone))),

@@ -40,7 +40,9 @@ import Values
   func laterSyntax(version: Int) throws {
     let library = try RecordedTrees(version: version).library
     for sql in Self.refused { #expect(isRefused(sql, by: library), "\(sql)") }
-    let error = #expect(throws: SQLError.self) { try SQLParser.parse("SELECT 'é', path, 1 IS Json", by: library) }
+    let error = #expect(throws: SQLError.self) {
+      try SQLParser.parse("SELECT 'é', path, 1 IS Json", in: .postgres15, by: library)
+    }
     #expect(error?.message == "syntax error at or near \"Json\"")
     #expect(error?.position == 24)
   }
@@ -103,13 +105,13 @@ import Values
   }
 
   private func isRefused(_ sql: String, by library: ParserLibrary) -> Bool {
-    guard let script = try? SQLParser.parse(sql, by: library) else { return true }
+    guard let script = try? SQLParser.parse(sql, in: .postgres15, by: library) else { return true }
     return script.statements.contains { if case .unsupported = $0.syntax { true } else { false } }
   }
 
   /// The syntax as a text, without the two members that only tell nodes of one tree apart.
   private func reading(of sql: String, by library: ParserLibrary) -> String {
-    guard let script = try? SQLParser.parse(sql, by: library) else { return "an error" }
+    guard let script = try? SQLParser.parse(sql, in: .postgres15, by: library) else { return "an error" }
     return String(describing: script).replacingOccurrences(
       of: #"number: \d+|writing: \[[0-9, ]*\]"#, with: "", options: .regularExpression)
   }

@@ -3,6 +3,7 @@ import Foundation
 import Synchronization
 import Syntax
 import Testing
+import Values
 
 /// What one version of libpg_query has answered. `Trees/N.txt` has two lines for each text: the text between `>` and `<`, then the tree or an error.
 struct RecordedTrees {
@@ -43,7 +44,7 @@ struct RecordedTrees {
       lines.text.withLock { $0 += ">\(String(decoding: bytes, as: UTF8.self))<\n\(answer)\n" }
       return output
     }
-    for sql in statements { _ = try? SQLParser.parse(sql, by: recorder) }
+    for sql in statements { _ = try? SQLParser.parse(sql, in: .postgres15, by: recorder) }
     try lines.text.withLock { $0 }.write(to: file(of: library.version), atomically: true, encoding: .utf8)
   }
 

@@ -40,6 +40,7 @@ ACTIONS = (
     ("COPY reviews (book_id) FROM STDIN",),
     ("COPY (SELECT title FROM books WHERE author_id = {c}) TO STDOUT",),
     ("DELETE FROM books WHERE id = {c} + 6",),
+    ("INSERT INTO authors (name) VALUES ('brief {n}')", "DELETE FROM authors WHERE id = currval('authors_id_seq')"),
     ("SAVEPOINT s", "UPDATE books SET price = 0 WHERE id = {c}", "ROLLBACK TO s"),
     ("DECLARE c{n} CURSOR FOR SELECT id, title FROM books WHERE author_id = {c} ORDER BY id", "FETCH 1 c{n}", "FETCH ALL c{n}"),
     ("DECLARE c{n} CURSOR FOR SELECT id FROM books WHERE author_id = {c} FOR UPDATE", "FETCH 1 c{n}", "FETCH ALL c{n}"),

@@ -100,7 +100,7 @@ final class Transition {
   private func addTruncations(of emptied: [Leaf], to window: Window) async throws(SQLError) {
     var leaves: [StepPlace: [Leaf]] = [:]
     for leaf in emptied {
-      let loads = try await pending(leaf.root.id)?.states.filter(\.isLoad).map(\.statement) ?? []
+      let loads = try await pending(leaf.root.id)?.states.filter { $0.cause == .load }.map(\.statement) ?? []
       for place in try await changesOfKeys(of: leaf, withCopies: false) where !loads.contains(place.number) {
         leaves[place, default: []].append(leaf)
       }

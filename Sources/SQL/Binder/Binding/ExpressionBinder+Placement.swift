@@ -66,7 +66,8 @@ extension ExpressionBinder {
     guard let scope = tableSource(of: "xmin", names)?.scope ?? systemTable(of: "xmin", names) else { return nil }
     for column in scope.columns { context.authorize(reading: column) }
     let values = scope.columns.indices.map { scope.value(at: $0) }
-    return seen(.call(.rowVersion, values, SQLType(.xid)), named: "xmin", at: location)
+    let version = seen(.call(.rowVersion, values, SQLType(.xid)), named: "xmin", at: location)
+    return nulled(version, withoutRowOf: scope, [], at: location)
   }
 
   /// Of a partitioned table the partition's.

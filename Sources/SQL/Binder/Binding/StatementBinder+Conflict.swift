@@ -146,7 +146,8 @@ extension StatementBinder {
       (keys, condition) = (keys.map(\.changingAllLetters), condition?.changingAllLetters)
       arbiter = inferred()
     }
-    guard arbiter.hasPrimaryKey || !arbiter.indexes.isEmpty else {
+    // A dump creates functions before keys.
+    guard arbiter.hasPrimaryKey || !arbiter.indexes.isEmpty || context.isForDefinition else {
       throw SQLError(
         .invalidColumnReference,
         "there is no unique or exclusion constraint matching the ON CONFLICT specification", at: nil)

@@ -18,9 +18,6 @@ extension StatementBinder {
         .featureNotSupported, "cannot execute MERGE on relation \"\(object.name)\"",
         detail: "This operation is not supported for views.")
     }
-    if let object, !context.descendants(of: object, named: syntax.relation).isEmpty {
-      throw .unsupported("MERGE into a table with children", hint: "Use ONLY, or UPDATE and INSERT.")
-    }
     for action in syntax.clauses.compactMap(\.action) { context.authorize(change: action) }
     context.roles.target = object?.id
     let throughViews = object?.view == nil ? WrittenRelation() : try lowerActions(of: &syntax)
@@ -28,6 +25,9 @@ extension StatementBinder {
     written.views = throughViews.views
     written.partition = throughViews.partition
     written.hasNoRows = throughViews.hasNoRows
+    guard family(writtenAs: syntax.relation) == nil else {
+      throw .unsupported("MERGE into a table with children", hint: "Use ONLY, or UPDATE and INSERT.")
+    }
     context.roles.change = nil
     let partition = try partition(writtenAs: &syntax.relation)
     syntax.join.left = .relation(syntax.relation)
@@ -68,6 +68,7 @@ extension StatementBinder {
     if let partition { plan.table.requireRows(of: partition, context.numbers(of: partition)) }
     (plan.isJoined, plan.subqueries) = (true, takeSubqueries())
     plan.conditions = (layers + [join.conditions]).compactMap(Expression.conjunction)
+    plan.visibility = sourceMark == nil ? [] : layers.flatMap { $0 }
     plan.sourceMark = sourceMark
     let returning = try bindReturning(
       sourceFirst(syntax.returning, scopes), syntax.versionNames, scopes, width: plan.width, of: table, isOfMerge: true)
@@ -104,6 +105,9 @@ extension StatementBinder {
   private func sourceFirst(_ items: [TargetSyntax], _ scopes: Scopes) throws(SQLError) -> [TargetSyntax] {
     try items.map { item throws(SQLError) -> [TargetSyntax] in
       guard case .star([], _) = item.value else { return [item] }
+      guard context.names == nil else {
+        throw .unsupported("RETURNING * of a MERGE in a body of standard SQL", hint: "Name the columns.")
+      }
       let all = try expandStars([item], scopes)
       let ofTarget = all.prefix { if case .starColumn(0, _, _, _) = $0.value { true } else { false } }
       return Array(all.dropFirst(ofTarget.count) + ofTarget)

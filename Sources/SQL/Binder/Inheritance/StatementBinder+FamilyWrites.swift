@@ -112,7 +112,10 @@ extension StatementBinder {
     for (number, subquery) in first.subqueries.enumerated() {
       guard let kept = subquery.shared else { continue }
       for place in parts.indices {
-        precondition(parts[place].subqueries.count == first.subqueries.count, "the parts differ in their subqueries")
+        // A default may call a routine in one table, and be a generated column in another.
+        guard parts[place].subqueries.count == first.subqueries.count else {
+          throw .unsupported("a subquery beside assignments that differ among the children of a table")
+        }
         parts[place].subqueries[number].query = kept
         if number < parts[place].search.subqueries.count { parts[place].search.subqueries[number].query = kept }
       }

@@ -1,7 +1,7 @@
 import Syntax
 import Values
 
-/// INSERT, UPDATE and DELETE, which the body of a function may have.
+/// INSERT, UPDATE, DELETE and MERGE, which the body of a function may have.
 extension QueryWriter {
   func text(_ statement: StatementSyntax) -> String {
     switch statement {
@@ -9,15 +9,36 @@ extension QueryWriter {
     case .insert(let insert): within(insert.with).text(insert)
     case .update(let update): within(update.with).text(update)
     case .delete(let delete): within(delete.with).text(delete)
+    case .merge(let merge): within(merge.with).text(merge)
     default: ""
     }
   }
 
-  private func text(_ insert: InsertSyntax) -> String {
-    var text = with(insert.with, 0) + " INSERT INTO \(target(insert.relation))"
-    if !insert.columns.isEmpty { text += " (\(insert.columns.map(column).joined(separator: ", ")))" }
+  private func text(_ merge: MergeSyntax) -> String {
+    var text = with(merge.with, 0) + " MERGE INTO \(target(merge.relation))" + sources("USING", [merge.join.right])
+    text += merge.join.condition.map { " ON \(whole($0))" } ?? ""
+    for clause in merge.clauses {
+      text +=
+        " WHEN " + (clause.match == .both ? "" : "NOT ") + "MATCHED" + (clause.match == .target ? " BY SOURCE" : "")
+      text += (clause.condition.map { " AND \(whole($0))" } ?? "") + " THEN"
+      switch clause.action {
+      case .insert(let insert)?: text += " INSERT" + rows(of: insert)
+      case .update(let update)?: text += " UPDATE" + assignments(update.assignments)
+      case .delete?: text += " DELETE"
+      default: text += " DO NOTHING"
+      }
+    }
+    return text + returning(merge.returning, merge.versionNames)
+  }
+
+  private func rows(of insert: InsertSyntax) -> String {
+    var text = insert.columns.isEmpty ? "" : " (\(insert.columns.map(column).joined(separator: ", ")))"
     if insert.overriding != .none { text += " OVERRIDING \(insert.overriding == .user ? "USER" : "SYSTEM") VALUE" }
-    text += insert.source.map { self.text($0) } ?? " DEFAULT VALUES"
+    return text + (insert.source.map { self.text($0) } ?? " DEFAULT VALUES")
+  }
+
+  private func text(_ insert: InsertSyntax) -> String {
+    var text = with(insert.with, 0) + " INSERT INTO \(target(insert.relation))" + rows(of: insert)
     if let conflict = insert.onConflict {
       text += " ON CONFLICT" + (conflict.constraint.map { " ON CONSTRAINT \(SQLText.identifier($0))" } ?? "")
       if let elements = conflict.elements {

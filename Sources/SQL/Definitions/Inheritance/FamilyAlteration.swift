@@ -34,12 +34,17 @@ struct FamilyAlteration {
     case .dropConstraint(let name, _, _):
       let notNull = NotNullDefiner(definer: definer, changes: changes).constraint(
         named: name, of: try changes.table(id))
+      let column = notNull.map { $0.table.columns[$0.columns[0]].name }
+      if let column { try requireMaySet(notNull: false, for: column) }
       try await drop(.check(name), alteration)
-      guard let column = notNull.map({ $0.table.columns[$0.columns[0]].name }) else { return }
+      guard let column else { return }
       for table in try await descendants() where table.onlyInherits(.column(column)) {
         try await alter(table.id, .setNotNull(column: column, false))
       }
-    case .setDefault, .setNotNull, .setExpression: try await alterAll(alteration)
+    case .setNotNull(let column, let isNotNull):
+      try requireMaySet(notNull: isNotNull, for: column)
+      try await alterAll(alteration)
+    case .setDefault, .setExpression: try await alterAll(alteration)
     case .dropExpression(let name, _):
       if isOnly, hasChildren {
         throw SQLError(.featureNotSupported, "ALTER TABLE / DROP EXPRESSION must be applied to child tables too")
@@ -97,6 +102,21 @@ struct FamilyAlteration {
     guard changes.catalog.parents(of: try changes.table(id), passing: part).isEmpty else {
       throw SQLError(.invalidTableDefinition, message)
     }
+  }
+
+  /// In dialect 18 a child has each `NOT NULL` of its parents, and a dump relies on that.
+  private func requireMaySet(notNull isNotNull: Bool, for column: String) throws(SQLError) {
+    guard definer.bindingContext().dialect >= .postgres18 else { return }
+    let table = try changes.table(id)
+    if isNotNull, isOnly, hasChildren, table.column(named: column)?.isNotNull == false {
+      throw .unsupported("SET NOT NULL for ONLY a table with children")
+    }
+    guard !isNotNull,
+      changes.catalog.parents(of: table).contains(where: { $0.column(named: column)?.isNotNull == true })
+    else { return }
+    throw SQLError(
+      .invalidTableDefinition,
+      "cannot drop the inherited NOT NULL of column \"\(column)\" of relation \"\(table.name)\"")
   }
 
   /// The descendants, for a change that a part must have in all tables that share it.
@@ -186,6 +206,7 @@ struct FamilyAlteration {
     try await passOnChecks(since: before)
     switch constraint.kind {
     case .primaryKey, .deferrablePrimaryKey, .usingIndex(_, isPrimaryKey: true, _): try await passOnNotNullOfKey()
+    case .exclusion where constraint.temporalKey == .primary: try await passOnNotNullOfKey()
     default: break
     }
   }

@@ -44,6 +44,7 @@ struct InheritedParts {
       column.domain = given.domain
       column.collation = given.collation
       column.isInherited = true
+      column.isVirtual = given.isVirtual
       if case .generated(let value, let sql)? = column.defaultValue {
         column.defaultValue = .generated(value.mapColumns(place), sql: sql)
       }
@@ -105,6 +106,7 @@ struct InheritedParts {
     if own.isNotNull { column.isNotNull = true }
     if hasDefault {
       column.defaultValue = own.defaultValue
+      column.isVirtual = own.isVirtual
       conflicts.removeAll { $0 == own.name }
     }
     return column

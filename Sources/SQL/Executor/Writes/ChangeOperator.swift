@@ -145,7 +145,7 @@ final class ChangeOperator: WriteOperator {
           if match == .target, current == nil { return }
           if match == .target { continue }
           if current != nil, try await recheck(of: row, foundAs: found).holds(for: row) { continue }
-          if current != nil, let mark = plan.sourceMark {
+          if current != nil, let mark = plan.sourceMark, try await program(plan.visibility).holds(for: row) {
             // The two rows are no partners any more, so each takes a clause of its own.
             waiting.insert(Row(nulls: columnCount) + row[columnCount...], at: waiting.startIndex)
             row.replaceSubrange(columnCount..<plan.width, with: Row(nulls: plan.width - columnCount))

@@ -233,7 +233,9 @@ final class CopyLoader {
     // Nothing follows from these rows, so several batches can be on their way.
     try await settle(downTo: Self.sendingMax - 1)
     let target = BulkRows(of: table, in: transaction, deadline: executor.deadline)
-    begin(lines, on: loop) { [isFinal, session = executor.evaluation.session] () throws(SQLError) in
+    // Older snapshots will read such a table, and must not find loaded rows in it.
+    let isFinal = isFinal && !transaction.catalog.isAsCreated(table.id)
+    begin(lines, on: loop) { [session = executor.evaluation.session] () throws(SQLError) in
       try await target.insert(rows, in: session, isFinal: isFinal)
     }
   }

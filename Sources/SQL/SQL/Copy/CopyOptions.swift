@@ -42,10 +42,13 @@ struct CopyOptions: Sendable {
   var skipsBadRows = false
   var rejectLimit: Int?
   var verbosity = Verbosity.default
+  /// In dialect 18, `\.` ends only the text format, and only alone on its line.
+  let hasStrictEndMarker: Bool
 
   /// - Throws: 42601, 22023 or 0A000, in PostgreSQL's words.
   init(_ options: [OptionSyntax], isFrom: Bool, clientEncoding: ClientEncoding, in dialect: Dialect) throws(SQLError) {
     encoding = clientEncoding
+    hasStrictEndMarker = dialect >= .postgres18
     var seen: Set<String> = []
     for option in options {
       guard seen.insert(option.name).inserted else {

@@ -68,13 +68,13 @@ struct CopyReader {
       var raw = whole
       line += 1
       if let markerOffset {
-        guard markerOffset + 2 == raw.count else {
+        guard markerOffset + 2 == raw.count, markerOffset == 0 || !options.hasStrictEndMarker else {
           throw SQLError(.badCopyFileFormat, "end-of-copy marker corrupt").in("COPY \(table), line \(line)")
         }
         (raw, isOver) = (raw.dropLast(2), true)
         if raw.isEmpty { return nil }
       }
-      if raw.elementsEqual([UInt8(ascii: "\\"), UInt8(ascii: ".")]), !quoted {
+      if raw.elementsEqual([UInt8(ascii: "\\"), UInt8(ascii: ".")]), !quoted, !options.hasStrictEndMarker {
         isOver = true
         return nil
       }

@@ -108,7 +108,9 @@ extension SQLSession {
     let table = catalog.shape(of: object)
     let given = try table.positions(copying: copy.columns)
     context.authorize(.insert, on: given.map { table.columns[$0].name }, of: object)
-    context.authorize(defaultsOf: table.columns.indices.filter { !given.contains($0) }.map { table.columns[$0] })
+    let hasMarker = copy.options.contains { $0.name == "default" }
+    context.authorize(
+      defaultsOf: table.columns.indices.filter { hasMarker || !given.contains($0) }.map { table.columns[$0] })
     try context.requirePrivileges()
   }
 }

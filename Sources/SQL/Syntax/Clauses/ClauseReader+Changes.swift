@@ -53,7 +53,7 @@ extension ClauseReader {
     }
     if text.isWord(index, "returning"), clauseCount > 0 {
       let end = text.scan(index + 1..<tokens.upperBound) { _, _ in false }
-      guard end > index + 1 else { throw text.syntaxError(at: end) }
+      guard end > index + 1, !text.isWord(index + 1, "all") else { throw text.syntaxError(at: index + 1) }
       merge.hasReturning = true
       text.replace(index, by: "WHEN MATCHED AND EXISTS (SELECT")
       text.insert(") THEN DO NOTHING", before: end)

@@ -47,6 +47,9 @@ extension ClauseReader {
         try readBrackets(index...close)
         index = close
       } else if text.has("not", "null", at: index) {
+        if text.has("no", "inherit", at: index + 2) {
+          throw .unsupported("NOT NULL NO INHERIT", at: text.offset(index))
+        }
         readNotNull(at: index, of: element)
       } else if text.isWord(index, "set") {
         readSetting(at: index + 1)

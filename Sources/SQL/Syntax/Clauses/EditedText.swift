@@ -69,7 +69,7 @@ struct EditedText {
   private static let wordsBeforeOperand: [StaticString] = [
     "select", "distinct", "all", "where", "having", "on", "returning", "and", "or", "not", "case", "when",
     "then", "else", "from", "between", "like", "ilike", "to", "default", "as", "join", "into", "update",
-    "table", "column", "collate",
+    "table", "column", "collate", "using", "only",
   ]
 
   /// The bracket that closes the one at an index; nil where none does, or the token opens nothing.

@@ -145,6 +145,39 @@ extension ClusterTests {
       }
     }
 
+    @Test("MERGE leaves a row alone that has left its view during a wait")
+    func rowLeavesView() throws {
+      try withDatabase("merging") { old, connect in
+        try old.execute("ALTER DATABASE merging SET apus.postgres_version = 18")
+        let merger = try connect("merging")
+        try old.execute("CREATE TABLE t AS SELECT 1 AS k, 0 AS v; CREATE VIEW small AS SELECT * FROM t WHERE v < 10")
+        try old.execute("BEGIN; UPDATE t SET v = 50")
+        try merger.send(
+          """
+          MERGE INTO small USING (VALUES (1)) s (n) ON k = n
+          WHEN MATCHED THEN UPDATE SET v = v + 1 WHEN NOT MATCHED BY SOURCE THEN DELETE
+          """)
+        try Wait.until("MERGE waits") { try old.execute("SELECT 1 FROM pg_locks WHERE NOT granted").rows.count > 0 }
+        try old.execute("COMMIT")
+        while try merger.nextResult(timeout: .seconds(60)) != nil {}
+        #expect(try old.execute("SELECT v FROM t").rows == [["50"]])
+      }
+    }
+
+    @Test("SET EXPRESSION misses no row, and MERGE no child")
+    func missedRows() throws {
+      try withDatabase("missing") { old, connect in
+        try old.execute("ALTER DATABASE missing SET apus.postgres_version = 18")
+        let new = try connect("missing")
+        try new.execute("CREATE TABLE t (a int, b int GENERATED ALWAYS AS (a))")
+        try new.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+        try old.execute("INSERT INTO t VALUES (1)")
+        #expect(state(of: "ALTER TABLE t ALTER b SET EXPRESSION AS (a * 2)", in: new) == "40001")
+        try new.execute("ROLLBACK; CREATE TABLE child () INHERITS (t); CREATE VIEW v AS TABLE t")
+        #expect(state(of: "MERGE INTO v USING (SELECT) s ON true WHEN MATCHED THEN DELETE", in: new) == "0A000")
+      }
+    }
+
     private func state(of sql: String, in session: PostgresConnection) -> String? {
       do throws(PostgresError) { try session.execute(sql) } catch { return error.sqlState }
       return nil

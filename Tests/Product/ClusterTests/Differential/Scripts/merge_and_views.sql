@@ -89,3 +89,23 @@ SELECT column_default FROM information_schema.columns WHERE table_schema = curre
 DROP SEQUENCE numbers -- fails
 DROP SEQUENCE numbers CASCADE
 INSERT INTO bills (n, more) VALUES (5, 0) RETURNING code
+-- A body in standard SQL keeps its MERGE.
+CREATE TABLE tallies (id int GENERATED ALWAYS AS IDENTITY, word text, n int DEFAULT 1)
+CREATE PROCEDURE tally(given text) LANGUAGE sql BEGIN ATOMIC WITH w AS (SELECT given AS word) MERGE INTO tallies t USING w JOIN (SELECT 2 AS most) m ON true ON t.word = w.word WHEN MATCHED AND n >= most THEN DELETE WHEN MATCHED THEN UPDATE SET n = n + 1 WHEN NOT MATCHED AND w.word = '' THEN DO NOTHING WHEN NOT MATCHED THEN INSERT (id, word, n) OVERRIDING SYSTEM VALUE VALUES (7, w.word, DEFAULT); END
+ALTER TABLE tallies RENAME TO counted_words
+CALL tally('a')
+CALL tally('a')
+CALL tally('')
+TABLE counted_words
+CALL tally('a')
+TABLE counted_words
+-- A dump creates such a body before the key that it names.
+CREATE PROCEDURE add_word() LANGUAGE sql BEGIN ATOMIC INSERT INTO counted_words (word) VALUES ('b') ON CONFLICT (word) DO NOTHING; END
+CALL add_word() -- fails
+ALTER TABLE counted_words ADD UNIQUE (word)
+CALL add_word()
+CALL add_word()
+SELECT word FROM counted_words
+CREATE TABLE at (a int)
+CREATE FUNCTION with_alias() RETURNS int LANGUAGE plpgsql AS $$ BEGIN DELETE FROM counted_words USING at local WHERE false; RETURN 1; END $$
+SELECT with_alias()

@@ -39,6 +39,7 @@ COPY loaded (id, note) FROM stdin (DEFAULT 'note', HEADER MATCH);
 id	note
 13	note
 \.
+\copy loaded (note) FROM PROGRAM 'echo "\."' CSV
 COPY (SELECT * FROM loaded ORDER BY id) TO stdout;
 COPY loaded TO stdout (ON_ERROR ignore);
 COPY loaded TO stdout (DEFAULT '?');

@@ -41,3 +41,7 @@ CREATE TABLE elder (a int)
 CREATE TABLE younger (b int) INHERITS (elder)
 INSERT INTO younger VALUES (1, 2)
 UPDATE elder SET a = a + 1 RETURNING old.*, new.*
+CREATE FUNCTION keep_only(key int) RETURNS SETOF text BEGIN ATOMIC WITH done AS (MERGE INTO stock USING (SELECT key AS k) s ON id = k WHEN NOT MATCHED BY SOURCE THEN DELETE RETURNING merge_action() || old.id AS what) SELECT what FROM done; END
+SELECT keep_only(20)
+INSERT INTO stock VALUES (30, 1) RETURNING old.xmin IS NULL, new.xmin IS NULL
+MERGE INTO stock USING wanted ON false WHEN MATCHED THEN DELETE RETURNING ALL -- fails

@@ -52,3 +52,17 @@ CREATE TABLE odd (a int4range, PRIMARY KEY (a WITHOUT OVERLAPS)) -- fails
 ALTER TABLE stays DROP CONSTRAINT stays_pkey
 INSERT INTO stays VALUES ('[1,2)', '[2020-01-04,2020-01-06)')
 TABLE stays
+-- SET EXPRESSION keeps a check that calls a routine.
+CREATE FUNCTION is_small(n int) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN RETURN n < 5; EXCEPTION WHEN others THEN RETURN false; END $$
+CREATE TABLE bounded (a int, b int GENERATED ALWAYS AS (a) STORED CHECK (is_small(b)))
+INSERT INTO bounded VALUES (1)
+ALTER TABLE bounded ALTER b SET EXPRESSION AS (a * 10) -- fails
+-- A child keeps what its parent demands.
+CREATE TABLE elder (a int NOT NULL, b int GENERATED ALWAYS AS (a + 1), id int4range, at daterange)
+CREATE TABLE younger () INHERITS (elder)
+SELECT attname, attgenerated FROM pg_attribute WHERE attrelid = 'younger'::regclass AND attnum > 0
+ALTER TABLE younger ALTER a DROP NOT NULL -- fails
+INSERT INTO younger VALUES (1)
+ALTER TABLE elder ADD PRIMARY KEY (id, at WITHOUT OVERLAPS) -- fails
+ALTER TABLE elder ALTER a DROP NOT NULL
+INSERT INTO younger VALUES (NULL)
