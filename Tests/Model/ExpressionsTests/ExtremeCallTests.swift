@@ -15,10 +15,10 @@ struct ExtremeCallTests {
   func functions(seed: UInt64) {
     var values = ExtremeValues(seed: seed)
     // Only the planner calls these, with a set of keys, a collation, the step of an aggregate, the id of a function, a query,
-    // an error or the types of a key.
+    // an error, the types of a key or the options of SQL/JSON.
     let planned: Set<UInt32> = [9042, 9146, 9147, 9148, 9153, 9165, 9181, 9191, 9192, 9193, 9194]
     for function in FunctionCatalog.functions.filter({
-      $0.isImplemented && $0.kind == .function && !planned.contains($0.id.rawValue)
+      $0.isImplemented && $0.kind == .function && !planned.contains($0.id.rawValue) && !$0.id.isOfSQLJSON
     }).sorted(by: {
       $0.id.rawValue < $1.id.rawValue
     }) {
