@@ -63,10 +63,13 @@ struct Commit {
     -> UInt64?
   {
     let gateway = transaction.gateway
-    let (participants, reads, written, changesSchema) = transaction.state.withLock { state in
+    let (participants, allReads, written, changesSchema) = transaction.state.withLock { state in
       state.end()
       return (state.participants.all, state.reads, state.relations.writtenVersions, state.schema.isChanged)
     }
+    // Like a transaction that only reads, it counts at its snapshot. PostgreSQL finds no conflict in a definition either.
+    let onlyDefines = changesSchema && changesNoRows(transaction.id, writing: written.map(\.relation), gateway.catalog)
+    let reads = onlyDefines ? SerializableReads() : allReads
     // Until then it has to be alive for the leaders.
     defer { gateway.transactions.remove(transaction.id) }
     let ticket = gateway.commits.enter()
@@ -97,6 +100,17 @@ struct Commit {
       validation: ReadValidation(readSet, of: transaction))
     try await commit.coordinate(changesSchema: changesSchema)
     return commit.catalogVersion
+  }
+
+  /// Whether a transaction has written no more than the entries of its indexes, and has dropped, emptied or moved no table.
+  private static func changesNoRows(_ id: TransactionID, writing written: [TableID], _ catalog: CatalogSnapshot) -> Bool
+  {
+    written.allSatisfy { catalog.anyTable($0)?.isIndex == true }
+      && catalog.pending.allSatisfy { table, pending in
+        guard pending.owner == id, let before = catalog.tables[table], !before.isIndex else { return true }
+        guard let after = pending.newest else { return !before.isStored && before.partition == nil }
+        return after.storage == before.storage && after.partition?.number == before.partition?.number
+      }
   }
 
   /// Commits a borrowed transaction by one entry, under the request id that its gateway has drawn.
