@@ -27,6 +27,8 @@ extension Gateway {
 
   private func begin(probesOf report: WaitReport) {
     guard let transaction = transactions[report.waiting], transaction.waits(for: report) else { return }
+    let now = router.now
+    if transaction.state.withLock({ $0.queue.isFresh(now: now) }) { return }
     for holder in report.holders where holder != report.waiting {
       forward(DeadlockProbe(path: [report.waiting], target: holder))
     }

@@ -108,6 +108,17 @@ struct MigrationQueueTests {
     #expect(try earlier.run("SELECT v FROM b") == "2")
   }
 
+  @Test("queues behind the migration that has waited for it until a rollback to a savepoint")
+  func releasedTable() throws {
+    try earlier.run("BEGIN; INSERT INTO a VALUES (2, 2)")
+    try later.run("BEGIN; SAVEPOINT s; UPDATE a SET v = 5")
+    let altered = try start("BEGIN; ALTER TABLE a ADD CHECK (v > 0); COMMIT", in: migration)
+    let written = try start("ROLLBACK TO s; UPDATE a SET v = v + 1; COMMIT", in: later)
+    try earlier.run("COMMIT")
+    _ = try altered() + written()
+    #expect(try earlier.run("SELECT v FROM a WHERE k = 1") == "2")
+  }
+
   @Test("leaves the queue where the migration waits for it through another block")
   func softDeadlock() throws {
     try earlier.run("BEGIN; SELECT v FROM a")

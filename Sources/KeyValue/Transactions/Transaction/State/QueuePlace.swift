@@ -14,6 +14,10 @@ struct QueuePlace: Sendable {
     if other != place?.ahead { place = other.map { ($0, now) } }
   }
 
+  /// Whether it has only just begun to queue. It then starts no search for deadlocks: the one ahead may still be reported as waiting for
+  /// it, and in a real cycle the others' searches make it leave.
+  func isFresh(now: UInt64) -> Bool { place.map { now <= $0.since + Self.blockingNanosecondsMax } ?? false }
+
   /// Some transactions wait for this one, each for the next. It leaves the queue at once if the one ahead is among them, and else
   /// after a second: a cycle may pass another queue, where the search ends too.
   /// - Returns: whether the search for deadlocks ends here.
