@@ -10,8 +10,8 @@ struct JobConflictTests {
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
     let session = try OpenSession(on: 1, of: cluster)
-    try session.run("CREATE EXTENSION pg_cron; CREATE TABLE t (n int)")
-    // A read of a time before the table's creation gets 40001.
+    try session.run("CREATE EXTENSION pg_cron; CREATE TABLE t (n int); TRUNCATE t")
+    // A read of a time before the table got its storage gets 40001.
     try session.run("SELECT cron.schedule('early', '1 second', $$SELECT * FROM t AS OF SYSTEM TIME '-1h'$$)")
 
     func dueTime(afterFailures count: Int) throws -> String {

@@ -137,7 +137,7 @@ extension ClusterTests {
       try JobDatabase.with { apus in
         try apus.run(
           """
-          CREATE EXTENSION pg_cron; CREATE TABLE t (n int);
+          CREATE EXTENSION pg_cron; CREATE TABLE t (n int); TRUNCATE t;
           CREATE PROCEDURE p() LANGUAGE plpgsql AS $$BEGIN RAISE serialization_failure USING MESSAGE = current_setting('cron.due_time'); END$$;
           SELECT cron.schedule('too_early', '1 second', $$SELECT * FROM t AS OF SYSTEM TIME '-1h'$$), cron.schedule('raises', '1 second', 'CALL p()')
           """)

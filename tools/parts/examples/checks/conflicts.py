@@ -103,8 +103,10 @@ def rebuilt_vector_index(scene: Scene) -> None:
         a: CREATE INDEX near ON t USING hnsw (v public.vector_l2_ops)
         {SNAPSHOT}
         b: SELECT pg_advisory_lock(1)
-        a waits: INSERT INTO t SELECT '[2]' FROM pg_advisory_xact_lock(1) -- 40001
-        b: REINDEX INDEX near; SELECT pg_advisory_unlock(1)""")
+        a waits: INSERT INTO t SELECT '[2]' FROM pg_advisory_xact_lock(1)
+        b: REINDEX INDEX near; SELECT pg_advisory_unlock(1)
+        a: COMMIT; SET enable_seqscan = off
+        a: SELECT 1 / (count(*) = 2)::int FROM (SELECT FROM t ORDER BY v OPERATOR(public.<->) '[2]' LIMIT 5) found""")
 
 
 def rewrites(scene: Scene) -> None:
