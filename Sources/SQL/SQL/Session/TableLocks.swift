@@ -119,7 +119,7 @@ extension StatementSyntax {
   fileprivate var relationsTakenFromReaders: [RelationSyntax] {
     guard lockMode == .accessExclusive else { return [] }
     return switch self {
-    case .dropIndexes(let relations, _, _, _): relations
+    case .dropIndexes(let relations, _, _, isConcurrent: false): relations
     case .dropTables(let relations, _, _), .truncate(let relations, _, _), .lockTables(let relations, _, _): relations
     case .rename(let rename) where [.table, .column, .materializedView].contains(rename.type): [rename.relation]
     case .alterTable(_, let relation, _, _), .moveToSchema(_, let relation, _, _), .refreshView(let relation, _, _):
