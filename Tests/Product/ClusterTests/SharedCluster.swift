@@ -116,12 +116,14 @@ enum Wait {
   struct TimeIsOver: Error, CustomStringConvertible { var description: String }
 
   /// Asks again and again until the condition holds.
-  static func until(_ what: String, seconds: Int = 15, _ condition: () throws -> Bool) throws {
+  static func until(_ what: String, seconds: Int = 15, pauseMilliseconds: Int32 = 10, _ condition: () throws -> Bool)
+    throws
+  {
     let deadline = ContinuousClock.now + .seconds(seconds)
     while try !condition() {
       guard ContinuousClock.now < deadline else { throw TimeIsOver(description: "after \(seconds) s not yet: \(what)") }
       // Gives the processor away between two looks; nothing relies on how long.
-      poll(nil, 0, 10)
+      poll(nil, 0, pauseMilliseconds)
     }
   }
 }

@@ -39,8 +39,9 @@ struct JobDatabase {
     } catch { return error.sqlState ?? error.message }
   }
 
+  /// It asks seldom, since a pass over expired rows rests far longer beside a client that is always at work.
   func wait(for sql: String, _ expected: String = "t") throws {
-    try? Wait.until(sql, seconds: 90) { answer(sql) == expected }
+    try? Wait.until(sql, seconds: 300, pauseMilliseconds: 400) { answer(sql) == expected }
     try #require(answer(sql) == expected, "\(sql); \(answer("TABLE sys.schedules"))")
   }
 
