@@ -26,7 +26,8 @@ extension Definer {
       }
       let schema = try TableBuilder.targetSchema(syntax.name, context)
       let function = try FunctionBuilder(
-        context: context, skipsBody: try settings.value("check_function_bodies") == "off"
+        context: context, skipsBody: try settings.value("check_function_bodies") == "off",
+        bindsPrograms: try settings.value("apus.check_plpgsql") == "on"
       ).build(syntax, in: schema) { [properties = syntax.properties] function throws(SQLError) in
         try apply(properties, to: &function)
       }

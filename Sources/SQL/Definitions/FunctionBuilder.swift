@@ -12,6 +12,8 @@ struct FunctionBuilder {
   let context: BindingContext
   /// `check_function_bodies = off`, as pg_dump has it: what the body names may come later.
   let skipsBody: Bool
+  /// `apus.check_plpgsql`.
+  var bindsPrograms = false
 
   /// - Parameter complete: gives the function its properties.
   func build(
@@ -80,9 +82,9 @@ struct FunctionBuilder {
     if !syntax.isStandardBody { inner.enter(FunctionContext(searchPath: function.searchPath)) }
     guard function.traits.language == .sql else {
       let program = try Program(function.isEventTrigger ? function.takingEvent : function, in: context.dialect)
-      for variable in program.variables {
-        if case .named(let type) = variable.type { _ = try inner.type(of: variable, named: type, in: function) }
-      }
+      inner.newFunction = TableDescriptor(.function(function), schema: schema, name: function.objectName)
+      let check = try ProgramCheck(program, of: function, in: inner)
+      if bindsPrograms { try check.bindStatements() }
       return function
     }
     // As in PostgreSQL, only a body in a string may call its own function.

@@ -90,6 +90,10 @@ enum SettingCatalog {
         "apus.replay", .boolean, "on", client,
         "Runs a READ COMMITTED transaction again that has lost its locks, if its client cannot tell."),
       setting(
+        "apus.check_plpgsql", .boolean, "off", client,
+        "Makes CREATE FUNCTION bind the statements of a body in PL/pgSQL, whose errors otherwise show only when they run."
+      ),
+      setting(
         "apus.disabled_rule", .choice(["none"] + PlanSettings.Rule.allCases.map(\.rawValue)), "none", client,
         "Turns one of the optimizer's rules off, to find out whether it causes a fault."),
       setting(

@@ -162,22 +162,16 @@ final class DefinitionReplay {
     var unbound: [String] = []
     for entry in routines {
       let statement = entry.statements[0]
-      let failure = try trial.refusal(
-        of: "BEGIN; SET LOCAL check_function_bodies = on; CREATE OR REPLACE\(statement.trimmingPrefix("CREATE"))")
-      try trial.execute("ROLLBACK")
-      if let failure, failure.state(isOneOf: "42601", "0A000") {
+      let failure = try self.failure(of: statement, bindsPrograms: true, in: trial)
+      // A statement of PL/pgSQL that does not bind may never run.
+      if let failure, failure.state(isOneOf: "42601", "0A000"),
+        try self.failure(of: statement, bindsPrograms: false, in: trial) != nil
+      {
         let feature = ImportAdvice.features(in: statement.uppercased().replacing(/\w+_JSON/, with: "")).first
         findings.refuse("the body of \(entry.object)", feature ?? ImportAdvice.reason(for: failure, kind: entry.kind))
         continue
       }
       if let failure { unbound.append("\(entry.object): \(failure.message)") }
-      if source.release >= 18, !statement.contains(" RETURNS trigger"),
-        statement.contains(/(?i)RETURNING\s[^;]*\b(old|new)\./.wordBoundaryKind(.simple))
-      {
-        findings.notes.append(
-          "\(entry.object) seems to use OLD or NEW in RETURNING, which Apus lacks. Read the old row with FOR UPDATE first."
-        )
-      }
       let called = statement.lowercased().split(separator: "(").map {
         String($0.reversed().prefix(while: \.isOfWord).reversed())
       }
@@ -189,6 +183,19 @@ final class DefinitionReplay {
       callers, "These calls would fail, since Apus lacks their functions. Replace them, or define such functions")
     findings.note(
       unbound, "These functions fail in Apus with the importing session's search path. Try them after the copy")
+  }
+
+  /// Of a `CREATE FUNCTION` that checks its body.
+  private func failure(of statement: String, bindsPrograms: Bool, in trial: PostgresConnection) throws(PostgresError)
+    -> PostgresError?
+  {
+    let failure = try trial.refusal(
+      of: """
+        BEGIN; SET LOCAL check_function_bodies = on; SET LOCAL apus.check_plpgsql = \(bindsPrograms);
+        CREATE OR REPLACE\(statement.trimmingPrefix("CREATE"))
+        """)
+    try trial.execute("ROLLBACK")
+    return failure
   }
 
   /// Apus has some functions of later releases, which its `pg_proc` does not list.

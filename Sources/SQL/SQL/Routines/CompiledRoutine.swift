@@ -82,8 +82,8 @@ final class CompiledRoutine {
         isNotNull: variable.isNotNull, isUntyped: variable.isUntyped, isCursor: variable.cursor != nil,
         isNew: number == program.firstOfTrigger)
     }
-    statements = Array(repeating: nil, count: program.fragmentCount)
-    formulas = Array(repeating: nil, count: program.fragmentCount)
+    statements = Array(repeating: nil, count: program.fragments.count)
+    formulas = Array(repeating: nil, count: program.fragments.count)
     namedTypes = Array(repeating: nil, count: program.variables.count)
     declarations = Array(repeating: Declaration(.text), count: program.variables.count)
 

@@ -56,7 +56,9 @@ extension SQLSession {
       let path = (site.context.searchPath ?? site.around.searchPath).map { [Settings.clause(ofPath: $0)] } ?? []
       try settings.beginCall(with: path + frame.routine.function.traits.settings)
     }
-    if frame.routine.function.traits.language == .sql, frame.program.fragmentCount > 1 { frame.firstPath = searchPath }
+    if frame.routine.function.traits.language == .sql, frame.program.fragments.count > 1 {
+      frame.firstPath = searchPath
+    }
   }
 
   /// Nil outside of a function.

@@ -6,8 +6,8 @@ package struct Program: Sendable {
   package var variables: [Variable] = []
   package var block = Block()
   package var conflict = VariableConflict.error
-  /// How many fragments it has.
-  package var fragmentCount = 0
+  /// By their numbers.
+  package var fragments: [Fragment] = []
   /// `FOUND`.
   package var found: Int?
   /// The first of `TriggerVariable.allCases`; the others follow it.

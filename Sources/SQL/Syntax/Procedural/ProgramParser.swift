@@ -165,10 +165,16 @@ struct ProgramParser {
     let start = text.place
     if text.name(at: start) != nil {
       let written = try text.takeNames()
-      if text.take("%", "rowtype") { return .named(TypeNameSyntax(names: written, modifiers: [], isArray: false)) }
+      if text.take("%", "rowtype") {
+        return .named(TypeNameSyntax(names: written, modifiers: [], isArray: takeArrayMark()))
+      }
       if text.take("%", "type") {
-        if let target = names.target(written, hasFields: { _ in true }) { return .like(target) }
-        return .named(TypeNameSyntax(names: written + [TypeNameSyntax.ofColumn], modifiers: [], isArray: false))
+        let isArray = takeArrayMark()
+        if let target = names.target(written, hasFields: { _ in true }) {
+          if isArray { throw .unsupported("an array of the %TYPE of a variable", hint: "Name the type.") }
+          return .like(target)
+        }
+        return .named(TypeNameSyntax(names: written + [TypeNameSyntax.ofColumn], modifiers: [], isArray: isArray))
       }
     }
     text.place = start
@@ -181,6 +187,11 @@ struct ProgramParser {
     else { throw text.failure() }
     type.location = nil
     return .named(type)
+  }
+
+  /// `[]` or `ARRAY` behind `%TYPE` and `%ROWTYPE`.
+  private mutating func takeArrayMark() -> Bool {
+    dialect >= .postgres18 && (text.take("[", "]") || text.take("array"))
   }
 
   // MARK: - SQL
@@ -209,9 +220,10 @@ struct ProgramParser {
     if statement.parameterCount > function.declaredParameters.count, !statement.syntax.isPreparation {
       throw SQLError(.undefinedParameter, "there is no parameter $\(statement.parameterCount)")
     }
-    program.fragmentCount += 1
-    return Fragment(
-      number: program.fragmentCount - 1, statement: statement, names: names, mentioned: mentioned.sorted())
+    let fragment = Fragment(
+      number: program.fragments.count, statement: statement, names: names, mentioned: mentioned.sorted())
+    program.fragments.append(fragment)
+    return fragment
   }
 
   /// A variable that is to get a value.
@@ -263,10 +275,10 @@ extension Program {
 
   private init(statements: [ParsedScript.Statement], of function: FunctionDescriptor) {
     self.init(variables: function.parameters.map { Variable(name: $0.name, type: .given) }, conflict: .useColumn)
-    fragmentCount = statements.count
     for (number, statement) in statements.enumerated() {
       let fragment = Fragment(
         number: number, statement: statement, names: VariableNames(of: function), mentioned: Array(variables.indices))
+      fragments.append(fragment)
       // PostgreSQL runs a query to its end if its WITH changes data.
       var takesAll = function.returnsSet
       if case .select(let query) = statement.syntax, query.with?.tables.contains(where: { $0.change != nil }) == true {

@@ -17,6 +17,7 @@ CREATE TABLE words (word text, loud text GENERATED ALWAYS AS (upper(word)) STORE
 INSERT INTO words VALUES ('é')"""
 SYNTAX = "CREATE FUNCTION lacking() RETURNS void LANGUAGE sql AS 'SELECT FROM xmltable(''/a'' PASSING ''<a/>'' COLUMNS n int)'"
 CALL = "CREATE FUNCTION calling() RETURNS void LANGUAGE plpgsql AS 'BEGIN PERFORM lo_unlink(1); END'"
+UNBOUND = "CREATE FUNCTION unbound(note text) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN xmlcomment(note); END'"
 UNQUALIFIED = """
 CREATE FUNCTION least_size() RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
 CREATE FUNCTION fits(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 > least_size(); END';
@@ -66,6 +67,8 @@ def rows(scene: Scene) -> None:
 def bodies(scene: Scene) -> None:
     session = source(scene, "bodies", CALL)
     scene.shell(check("bodies"), "Nothing stands in the way")
+    session.expect(UNBOUND)
+    scene.shell(check("bodies"), "Nothing stands in the way", "public.unbound", "xmlcomment")
     session.expect(SYNTAX)
     scene.shell(check("bodies"), "Apus refuses", "the body of function public.lacking", status=1)
     scene.shell(check("bodies") + " --skip-refused", "Nothing stands in the way")

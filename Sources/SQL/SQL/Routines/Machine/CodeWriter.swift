@@ -25,7 +25,7 @@ struct CodeWriter {
 
   static func code(of program: Program, _ function: FunctionDescriptor) -> RoutineCode {
     var writer = CodeWriter(program: program, function: function)
-    writer.code.operands = Array(repeating: nil, count: program.fragmentCount)
+    writer.code.operands = Array(repeating: nil, count: program.fragments.count)
     writer.enclose(Enclosure(label: function.name)) { $0.write(program.block) }
     if !function.returnsSet, function.traits.language != .sql {
       if function.result.kind == .void || !function.columns.isEmpty {
