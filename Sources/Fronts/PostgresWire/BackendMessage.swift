@@ -13,7 +13,7 @@ package enum BackendMessage: Sendable {
   case saslChallenge([UInt8])
   case saslOutcome([UInt8])
   /// Names the protocol options of the client that are not known here.
-  case negotiateProtocolVersion(unknownOptions: [String])
+  case negotiateProtocolVersion(minorVersion: UInt16, unknownOptions: [String])
   case parameterStatus(name: String, value: String)
   case backendKeyData(CancelKey)
   case readyForQuery(TransactionStatus)
@@ -56,9 +56,9 @@ extension BackendMessage {
       }
     case .saslChallenge(let bytes): out.writeMessage("R") { $0.writeBytes([0, 0, 0, 11] + bytes) }
     case .saslOutcome(let bytes): out.writeMessage("R") { $0.writeBytes([0, 0, 0, 12] + bytes) }
-    case .negotiateProtocolVersion(let unknownOptions):
+    case .negotiateProtocolVersion(let minorVersion, let unknownOptions):
       out.writeMessage("v") { out in
-        out.writeInteger(0x0003_0000 as UInt32)
+        out.writeInteger(0x0003_0000 | UInt32(minorVersion))
         out.writeInteger(Int32(clamping: unknownOptions.count))
         for option in unknownOptions { out.writeCString(option) }
       }

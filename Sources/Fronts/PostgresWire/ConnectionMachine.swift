@@ -105,8 +105,11 @@ extension ConnectionMachine {
       effects += [.cancel(key), .close]
       phase = .closed
     case .start(let request):
-      if request.minorVersion > 0 || !request.unknownOptions.isEmpty {
-        effects.append(.send(.negotiateProtocolVersion(unknownOptions: request.unknownOptions)))
+      // Version 3.2 only allows longer keys for cancelling. No server has had a version 3.1.
+      let minorVersion: UInt16 = request.minorVersion >= 2 ? 2 : 0
+      if request.minorVersion != minorVersion || !request.unknownOptions.isEmpty {
+        effects.append(
+          .send(.negotiateProtocolVersion(minorVersion: minorVersion, unknownOptions: request.unknownOptions)))
       }
       phase = .authenticating
       effects.append(.authenticate(request))

@@ -28,13 +28,13 @@ import Testing
       """#)
   }
 
-  @Test("A newer minor version and unknown protocol options are negotiated")
+  @Test("Version 3.2 is taken, and unknown protocol options are negotiated")
   func minorVersion() {
     expectScript(
       isStarted: false,
       #"""
       > Startup3.2 user=me _pq_.compression=on _pq_.x=1
-      < NegotiateProtocolVersion 3.0 _pq_.compression _pq_.x
+      < NegotiateProtocolVersion 3.2 _pq_.compression _pq_.x
       < AuthenticationOk
       < ParameterStatus server_version=15.8
       < ParameterStatus client_encoding=UTF8
