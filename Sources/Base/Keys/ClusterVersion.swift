@@ -133,6 +133,10 @@ package enum ClusterVersion {
   package static let dialects: UInt32 = 14
   /// `PendingTable.State.Cause.creation`.
   package static let notedCreations: UInt32 = 14
+  /// Indexes on multiranges, and exclusion constraints of partitions.
+  package static let periods: UInt32 = 14
+  /// A membership has `INHERIT` and `SET` of its own.
+  package static let membershipOptions: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -4,6 +4,11 @@
 extension DateTime {
   /// `timestamp + interval`: months first (the day clipped to the month), then days, then time.
   package static func add(_ interval: Interval, to timestamp: Int64) throws(SQLError) -> Int64 {
+    guard interval.isFinite else {
+      let end: Int64 = interval.months < 0 ? .min : .max
+      guard isFinite(timestamp: timestamp) || timestamp == end else { throw .timestampOutOfRange }
+      return end
+    }
     guard isFinite(timestamp: timestamp) else { return timestamp }
     var fields = DateTimeFields(timestamp: timestamp)
     try addMonths(interval.months, to: &fields)
@@ -17,7 +22,7 @@ extension DateTime {
   package static func add(
     _ interval: Interval, toInstant instant: Int64, zone: TimeZoneRule
   ) throws(SQLError) -> Int64 {
-    guard isFinite(timestamp: instant) else { return instant }
+    guard isFinite(timestamp: instant), interval.isFinite else { return try add(interval, to: instant) }
     var result = instant
     func move(months: Int32, days: Int32) throws(SQLError) {
       let moved = try add(
@@ -48,6 +53,13 @@ extension DateTime {
     let (difference, overflow) = timestamp.subtractingReportingOverflow(other)
     if overflow { throw .intervalOutOfRange }
     return try Interval(months: 0, days: 0, microseconds: difference).justifyingHours()
+  }
+
+  /// How far the first of two timestamps lies behind the second in dialect 18; nil unless one is infinite.
+  package static func infiniteDistance(_ a: Int64, _ b: Int64) throws(SQLError) -> Interval? {
+    if isFinite(timestamp: a), isFinite(timestamp: b) { return nil }
+    guard a != b else { throw .intervalOutOfRange }
+    return a > b ? .infinity : .negativeInfinity
   }
 
   /// `date + days`.
@@ -87,8 +99,9 @@ extension DateTime {
   package static func time(fromTimestamp timestamp: Int64) -> Int64 { floorModulo(timestamp, microsecondsPerDay) }
 
   /// `time + interval`: wraps around midnight; months and days do not count.
-  package static func add(_ interval: Interval, toTime time: Int64) -> Int64 {
-    floorModulo(time + interval.microseconds % microsecondsPerDay, microsecondsPerDay)
+  package static func add(_ interval: Interval, toTime time: Int64) throws(SQLError) -> Int64 {
+    guard interval.isFinite else { throw SQLError(.datetimeFieldOverflow, "cannot add infinite interval to time") }
+    return floorModulo(time + interval.microseconds % microsecondsPerDay, microsecondsPerDay)
   }
 
   /// A timestamp on the zone's clock as an instant.
@@ -104,7 +117,8 @@ extension DateTime {
   }
 
   /// `age(a, b)`: years, months, days and time between, counted on the calendar.
-  package static func age(_ a: Int64, _ b: Int64) throws(SQLError) -> Interval {
+  package static func age(_ a: Int64, _ b: Int64, in dialect: Dialect) throws(SQLError) -> Interval {
+    if dialect >= .postgres18, let infinite = try infiniteDistance(a, b) { return infinite }
     guard isFinite(timestamp: a), isFinite(timestamp: b) else { throw .timestampOutOfRange }
     let (later, earlier) = a >= b ? (a, b) : (b, a)
     let (x, y) = (DateTimeFields(timestamp: later), DateTimeFields(timestamp: earlier))

@@ -144,7 +144,7 @@ extension DateTime {
     case .dow, .isodow, .doy, .isoyear, .julian, .epoch, .timezone, .timezoneHour, .timezoneMinute:
       throw DateTimeUnit.unrecognized(unitName, .interval, isTruncating: true)
     }
-    return result
+    return interval.isFinite ? result : interval
   }
 
   /// `extract(unit from timestamp)`. Nil (NULL) for a field of an infinity that has no limit.

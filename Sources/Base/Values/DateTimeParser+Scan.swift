@@ -203,7 +203,8 @@ extension DateTimeParser {
       secondsEast = seconds
       return isDaylight ? [.zone, .daylight] : .zone
     }
-    if let keyword = DateTimeKeyword.all[word] { return try read(keyword, before: next) }
+    let spelled = word == "+infinity" && settings.dialect >= .postgres18 ? "infinity" : word
+    if let keyword = DateTimeKeyword.all[spelled] { return try read(keyword, before: next) }
     rule = TimeZoneRule(abbreviation: word)
     isZoneName = rule == nil
     guard let zone = rule ?? TimeZoneRule(zone: word) else { throw .syntax }

@@ -20,6 +20,7 @@ extension Datum {
       return self
     case (.bytes(let held), .length(let length)):
       return .bytes(try BitString(held: held).fitted(to: Int(length), as: type.kind, explicitCast: explicitCast).held)
+    case (.interval(let value), _) where !value.isFinite: return self
     case (.interval(let value), .fields(let mask, let digits)):
       return try Datum.interval(try IntervalMask(mask)?.truncated(value) ?? value)
         .applyingModifier(of: SQLType(.interval, .fraction(digits)), explicitCast: explicitCast)

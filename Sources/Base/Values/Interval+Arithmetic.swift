@@ -3,6 +3,11 @@
 
 extension Interval {
   package static let zero = Interval(months: 0, days: 0, microseconds: 0)
+  /// The infinities have the extremes in all fields, as in PostgreSQL 17. So they sort before and behind all other intervals.
+  package static let infinity = Interval(months: .max, days: .max, microseconds: .max)
+  package static let negativeInfinity = Interval(months: .min, days: .min, microseconds: .min)
+
+  package var isFinite: Bool { self != .infinity && self != .negativeInfinity }
 
   /// The whole length in microseconds, a month as 30 days and a day as 24 hours.
   package var comparisonValue: Int128 {
@@ -15,11 +20,16 @@ extension Interval {
   }
 
   package func negated() throws(SQLError) -> Interval {
+    guard isFinite else { return months < 0 ? .infinity : .negativeInfinity }
     guard months != .min, days != .min, microseconds != .min else { throw .intervalOutOfRange }
     return Interval(months: -months, days: -days, microseconds: -microseconds)
   }
 
   package func adding(_ other: Interval) throws(SQLError) -> Interval {
+    guard isFinite, other.isFinite else {
+      guard isFinite || other.isFinite || self == other else { throw .intervalOutOfRange }
+      return isFinite ? other : self
+    }
     let (m, mOverflow) = months.addingReportingOverflow(other.months)
     let (d, dOverflow) = days.addingReportingOverflow(other.days)
     let (u, uOverflow) = microseconds.addingReportingOverflow(other.microseconds)
@@ -28,6 +38,8 @@ extension Interval {
   }
 
   package func subtracting(_ other: Interval) throws(SQLError) -> Interval {
+    guard other.isFinite else { return try adding(try other.negated()) }
+    guard isFinite else { return self }
     let (m, mOverflow) = months.subtractingReportingOverflow(other.months)
     let (d, dOverflow) = days.subtractingReportingOverflow(other.days)
     let (u, uOverflow) = microseconds.subtractingReportingOverflow(other.microseconds)
@@ -35,12 +47,21 @@ extension Interval {
     return Interval(months: m, days: d, microseconds: u)
   }
 
-  package func multiplied(by factor: Double) throws(SQLError) -> Interval {
-    try scaled { $0 * factor }
+  /// - Parameter dialect: from 18 on, an infinite factor gives an infinite interval.
+  package func multiplied(by factor: Double, in dialect: Dialect = .postgres15) throws(SQLError) -> Interval {
+    guard isFinite, !factor.isInfinite || dialect < .postgres18 else {
+      guard !factor.isNaN, factor != 0, comparisonValue != 0 else { throw .intervalOutOfRange }
+      return (factor < 0) == (comparisonValue < 0) ? .infinity : .negativeInfinity
+    }
+    return try scaled { $0 * factor }
   }
 
   package func divided(by divisor: Double) throws(SQLError) -> Interval {
     if divisor == 0 { throw .divisionByZero }
+    guard isFinite else {
+      guard divisor.isFinite else { throw .intervalOutOfRange }
+      return divisor < 0 ? try negated() : self
+    }
     return try scaled { $0 / divisor }
   }
 
@@ -67,6 +88,7 @@ extension Interval {
 
   /// `justify_hours`: whole 24 hours become days.
   package func justifyingHours() throws(SQLError) -> Interval {
+    guard isFinite else { return self }
     var result = self
     let whole = microseconds / DateTime.microsecondsPerDay
     result.microseconds -= whole * DateTime.microsecondsPerDay
@@ -84,6 +106,7 @@ extension Interval {
 
   /// `justify_days`: whole 30 days become months.
   package func justifyingDays() throws(SQLError) -> Interval {
+    guard isFinite else { return self }
     var result = self
     let whole = days / 30
     result.days -= whole * 30
@@ -101,6 +124,7 @@ extension Interval {
 
   /// `justify_interval`: both, and all fields of one sign.
   package func justifyingInterval() throws(SQLError) -> Interval {
+    guard isFinite else { return self }
     var days = Int64(days)
     var months = Int64(months)
     var time = microseconds

@@ -10,6 +10,13 @@ enum IntervalText {
     }
   }
 
+  /// Nil for any other text.
+  static func infinity(_ text: String) -> Interval? {
+    guard let tokens = try? DateTimeToken.split(text), tokens.count == 1, tokens[0].bytes.elementsEqual("infinity".utf8)
+    else { return nil }
+    return tokens[0].isNegative ? .negativeInfinity : .infinity
+  }
+
   private struct Parts {
     var years, months, days, hours, minutes, seconds, microseconds: Int64
 

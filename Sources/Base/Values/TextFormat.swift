@@ -71,6 +71,7 @@ package enum TextFormat {
     case .timestampTZ:
       return .timestampTZ(try DateTimeParser(text, as: .timestampTZ, settings: settings, now: now).instant())
     case .interval:
+      if settings.dialect >= .postgres18, let infinity = IntervalText.infinity(text) { return .interval(infinity) }
       let fields =
         if case .fields(let mask, _) = type.modifier { IntervalMask(mask)?.fields } else { IntervalFields?.none }
       return .interval(try (fields ?? .all).parse(text, style: settings.intervalStyle))
@@ -208,6 +209,8 @@ package enum TextFormat {
     case .uuid(let value): write(value, into: &bytes)
     case .date, .time, .timestamp, .timestampTZ:
       bytes.appendShort { _ = writeShort(datum, settings: settings, into: &$0) }
+    case .interval(let value) where !value.isFinite && settings.dialect >= .postgres18:
+      bytes.append(contentsOf: value.months < 0 ? "-infinity".utf8 : "infinity".utf8)
     case .interval(let value): IntervalText.write(value, style: settings.intervalStyle, into: &bytes)
     case .range, .record, .array:
       var claim = MemoryClaim.exempt

@@ -45,7 +45,7 @@ package struct TimeZoneRule: Hashable, Sendable {
     }
   }
 
-  init?(abbreviation text: String) {
+  package init?(abbreviation text: String) {
     let name = text.asciiUppercased
     switch ZoneAbbreviation.all[text.asciiLowercased] {
     case nil: return nil
@@ -111,6 +111,9 @@ package struct TimeZoneRule: Hashable, Sendable {
   }
 
   /// Seconds east of UTC at an instant.
+  /// Nil where it changes.
+  package var fixedOffset: Int? { history.fixedOffset }
+
   package func offset(atUTC instant: Int64) -> Int { history.fixedOffset ?? period(atUTC: instant).secondsEast }
 
   /// Seconds east of UTC for a reading of the local clock.

@@ -22,7 +22,7 @@ struct LockedReferences {
       Rule.removalsTakeProxyLocks.holds
     else { return nil }
     keys = transaction.catalog.referencing(table.id).filter { $0.id != table.id }.flatMap { child in
-      child.foreignKeys.filter { $0.referencedTable == table.id }.map { (child, $0) }
+      child.foreignKeys.filter { $0.referencedTable == table.id && $0.isEnforced && !$0.hasPeriod }.map { (child, $0) }
     }
     positions = Set(keys.flatMap(\.key.referencedColumns)).sorted()
     guard !positions.isEmpty, let wider = given.alsoYielding(positions, of: table) else { return nil }

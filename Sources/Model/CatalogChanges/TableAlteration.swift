@@ -88,7 +88,7 @@ extension NewForeignKey {
   package func descriptor(to referenced: TableDescriptor, isValidated: Bool) throws(SQLError) -> ForeignKey {
     var relation: TableID?
     if let referencedIndex {
-      guard let index = referenced.index(named: referencedIndex), index.isUnique,
+      guard let index = referenced.index(named: referencedIndex), hasPeriod ? index.isTemporal : index.isUnique,
         referenced.ownPredicate(of: index) == nil,
         referenced.scope(of: index).map({ $0.numbers.contains(referencedPartition?.number ?? 0) }) ?? true
       else {
@@ -103,9 +103,11 @@ extension NewForeignKey {
     var key = ForeignKey(
       name: name, columns: columns, referencedTable: referenced.id, referencedColumns: referencedColumns,
       referencedIndex: relation, onDelete: onDelete, onUpdate: onUpdate, isMatchFull: isMatchFull,
-      isValidated: isValidated, deferral: deferral)
+      isValidated: isValidated && isEnforced, deferral: deferral)
     (key.scope, key.referencedPartition) = (scope, referencedPartition)
     key.placesSetOnDelete = placesSetOnDelete
+    key.isEnforced = isEnforced
+    key.hasPeriod = hasPeriod
     return key
   }
 }
@@ -171,7 +173,7 @@ extension TableAlteration {
       guard let position = table.foreignKeys.firstIndex(where: { $0.name == name }) else {
         throw Self.missing("constraint", of: table)
       }
-      table.foreignKeys[position].isValidated = true
+      table.foreignKeys[position].isValidated = table.foreignKeys[position].isEnforced
     case .dropForeignKey(let name):
       guard table.foreignKeys.contains(where: { $0.name == name }) else {
         throw Self.missing("constraint", of: table)

@@ -17,6 +17,9 @@ extension TableDescriptor {
 
   package func checkViolation(of check: CheckConstraint, in row: Row, _ settings: FormatSettings) -> SQLError {
     if let position = check.notNullPosition { return notNullViolation(at: position, in: row, settings) }
+    if check.isNotNull, let position = check.expression.columnsUsed.first(where: { row[$0].isNull }) {
+      return notNullViolation(at: position, in: row, settings)
+    }
     // The check option of a view has its message in the place of SQL.
     if check.name.isEmpty {
       return SQLError(.checkViolation, check.sql, detail: failingRow(row, settings)).with(.outsidePartition)
@@ -28,9 +31,11 @@ extension TableDescriptor {
     return error
   }
 
-  /// By name, as PostgreSQL tries them, so that the same one is reported. The check options of views come last.
+  /// The enforced ones by name, as PostgreSQL tries them, so that the same one is reported. The check options of views come last.
   package var orderedChecks: [CheckConstraint] {
-    checks.sorted { a, b in !a.name.isEmpty && (b.name.isEmpty || a.name.utf8.lexicographicallyPrecedes(b.name.utf8)) }
+    checks.filter(\.isEnforced).sorted { a, b in
+      !a.name.isEmpty && (b.name.isEmpty || a.name.utf8.lexicographicallyPrecedes(b.name.utf8))
+    }
   }
 
   /// A second row with the key of this one.

@@ -12,6 +12,8 @@ import Values
 /// fe · hash of the group · term of an interval       one for each row; leads to the rows that it can conflict with
 /// ff · hash of the group                             the lock: written and deleted at once
 /// ```
+///
+/// In a partitioned table the number of the partition leads both. The rows of one group lie in one partition.
 package struct Exclusion: Sendable {
   /// Reads committed rows and the transaction's own, and waits for those that another transaction is deleting.
   package typealias Reader = (TableRead) async throws(SQLError) -> [Row]
@@ -32,7 +34,7 @@ package struct Exclusion: Sendable {
       throw SQLError(.serializationFailure, "index \"\(index.name)\" was dropped by another statement")
     }
     var tests: [Expression] = []
-    for (place, (key, usage)) in zip(index.keys, method.keys).enumerated() {
+    for (place, (key, usage)) in zip(index.leadingKeyCount..., zip(index.keys.suffix(method.keys.count), method.keys)) {
       let type = key.expression.type
       tests.append(
         try FunctionCatalog.bindOperator(
@@ -55,14 +57,19 @@ package struct Exclusion: Sendable {
     return subjects
   }
 
+  private func leading(_ keys: Row) -> Row { Array(keys.prefix(maker.index.leadingKeyCount)) }
+
   /// The mutations that lock the groups of some rows.
   package func locks(for rows: [Row]) throws(SQLError) -> [TableMutation] {
-    var groups: Set<IndexTerm> = []
-    for (_, keys) in try subjects(rows) { groups.insert([0xff] + (try maker.index.conflictGroup(of: keys))) }
+    let owner = Row(nulls: table.keyPositions.count)
+    var groups: [[UInt8]: Row] = [:]
+    for (_, keys) in try subjects(rows) {
+      let entry = leading(keys) + [.bytes([0xff] + (try maker.index.conflictGroup(of: keys)))] + owner
+      groups[try relation.documentKey(for: entry)] = entry
+    }
     if groups.isEmpty { return [] }
-    let owner = Row(nulls: relation.columns.count - 1)
-    let entries: [Row] = groups.sorted(by: KeyRange.isLess).map { [.bytes($0)] + owner }
-    let keys = try entries.map { entry throws(SQLError) in try relation.documentKey(for: entry) }
+    let keys = groups.keys.sorted(by: KeyRange.isLess)
+    let entries = keys.compactMap { groups[$0] }
     return [Mutation.insert(rows: entries, onConflict: .fail), .delete(.points(keys), filter: nil)].map {
       var mutation = TableMutation(table: relation.id, schemaVersion: relation.version, mutation: $0, returning: nil)
       // Otherwise a holder that has committed since the snapshot would be a conflict of two writes.
@@ -85,7 +92,9 @@ package struct Exclusion: Sendable {
       for (other, otherKeys) in try subjects(try await self.rows(at: found, reading: read)) {
         for (row, keys) in part where try conflict.isTrue(keys + otherKeys, IndexEntries.context) {
           if try table.documentKey(for: row) != table.documentKey(for: other) {
-            throw violation(keys, otherKeys, isNew: isNew)
+            var error = violation(keys, otherKeys, isNew: isNew)
+            error.partition = table.partitionNumber(of: row)
+            throw error
           }
         }
       }
@@ -128,14 +137,35 @@ package struct Exclusion: Sendable {
     }
   }
 
+  /// The stored rows that conflict with any of a few rows that are not written.
+  func rivals(of rows: [Row], reading read: Reader) async throws(SQLError) -> [Row] {
+    let found = try await candidates(for: try subjects(rows).map(\.keys), reading: read)
+    return try rivals(of: rows, among: try await self.rows(at: found, reading: read))
+  }
+
+  func rivals(of rows: [Row], among stored: [Row]) throws(SQLError) -> [Row] {
+    let own = try subjects(rows)
+    var rivals: [Row] = []
+    for other in try subjects(stored) {
+      for subject in own where try conflict.isTrue(subject.keys + other.keys, IndexEntries.context) {
+        rivals.append(other.row)
+        break
+      }
+    }
+    return rivals
+  }
+
   /// The primary keys of the rows that may conflict with these keys of the index.
   private func candidates(for all: [Row], reading read: Reader) async throws(SQLError) -> [[UInt8]] {
-    var ranges: [TermRange] = []
-    for keys in all { ranges += try maker.index.termsConflicting(with: keys) }
-    guard !ranges.isEmpty, let entries = try relation.entries(withTermsIn: ranges) else { return [] }
+    var ranges: [KeyRange] = []
+    for keys in all {
+      let terms = try maker.index.termsConflicting(with: keys)
+      ranges += try relation.entries(withTermsIn: terms, behind: [leading(keys)])?.asRanges ?? []
+    }
+    if ranges.isEmpty { return [] }
     let owners = try await read(
       TableRead(
-        table: relation.id, schemaVersion: relation.version, selection: entries,
+        table: relation.id, schemaVersion: relation.version, selection: .ranges(ranges.merged),
         pipeline: relation.ownersOfEntries(limit: nil), isOrdered: false))
     return try owners.map { owner throws(SQLError) in try table.documentKey(keyValues: owner) }
   }
@@ -155,10 +185,11 @@ package struct Exclusion: Sendable {
   private func violation(_ keys: Row, _ other: Row, isNew: Bool) -> SQLError {
     let index = maker.index
     func shown(_ values: Row) -> String {
-      let texts = zip(values, index.keys).map {
+      let keys = index.userKeys(of: table)
+      let texts = zip(values.suffix(keys.count), keys).map {
         TextFormat.text($0, as: $1.expression.type, settings: catalog.labeling())
       }
-      return "(\(index.keys.map(\.sql).joined(separator: ", ")))=(\(texts.joined(separator: ", ")))"
+      return "(\(keys.map(\.sql).joined(separator: ", ")))=(\(texts.joined(separator: ", ")))"
     }
     var error = SQLError(
       .exclusionViolation,

@@ -19,7 +19,7 @@ package struct ForeignKeyLink {
   package static func all(of object: TableDescriptor, in catalog: CatalogSnapshot) -> [ForeignKeyLink] {
     let table = object.partition.flatMap { catalog.tables[$0.table] } ?? object
     var links: [ForeignKeyLink] = []
-    for key in table.foreignKeys where key.binds(object) {
+    for key in table.foreignKeys where key.isEnforced && key.binds(object) {
       guard let parent = catalog.tables[key.referencedTable] else { continue }
       var others =
         key.referencedPartition.flatMap { catalog.tables[$0.id] }.map { [$0] }
@@ -32,7 +32,8 @@ package struct ForeignKeyLink {
     }
     for child in catalog.referencing(table.id) {
       for key in child.foreignKeys
-      where key.referencedTable == table.id && (key.referencedPartition?.id ?? object.id) == object.id {
+      where key.isEnforced && key.referencedTable == table.id && (key.referencedPartition?.id ?? object.id) == object.id
+      {
         let follows = child.regionalRule?.alignedFrom != nil && child.parentKey?.name == key.name
         let others =
           (follows ? catalog.regions(of: child, beside: object) : nil)

@@ -101,18 +101,22 @@ package struct ReferencedKeys {
     if known.insert(document).inserted { wanted.append((document, row)) }
   }
 
-  /// The key in `target` that a row refers to; nil where a column is NULL.
+  /// False where a column is NULL, or the row's partition need not keep the foreign key.
+  /// - Throws: 23503 where `MATCH FULL` does not allow the row.
+  func refers(_ row: Row) throws(SQLError) -> Bool {
+    guard key.applies(to: row, of: table) else { return false }
+    let nullCount = key.columns.count { row[$0].isNull }
+    guard !key.isMatchFull || nullCount == 0 || nullCount == key.columns.count else {
+      throw violation("MATCH FULL does not allow mixing of null and nonnull key values.", by: row)
+    }
+    return nullCount == 0
+  }
+
+  /// The key in `target` that a row refers to; nil where it refers to none.
   /// - Parameter number: for a global key, the partition to look in; nil for the first one.
   /// - Throws: 23503 where there can be no such key.
   package func documentKey(referredToBy row: Row, in number: Int16? = nil) throws(SQLError) -> [UInt8]? {
-    guard key.applies(to: row, of: table) else { return nil }
-    let nullCount = key.columns.count { row[$0].isNull }
-    if nullCount > 0 {
-      guard !key.isMatchFull || nullCount == key.columns.count else {
-        throw violation("MATCH FULL does not allow mixing of null and nonnull key values.", by: row)
-      }
-      return nil
-    }
+    guard try refers(row) else { return nil }
     var values: [Datum] = []
     values.reserveCapacity(layout.sources.count)
     for (source, column) in zip(layout.sources, target.primaryKey.columns) {
@@ -137,13 +141,30 @@ package struct ReferencedKeys {
     return value.converted(from: own, toKeyOf: type)
   }
 
-  /// In which partition the key is that a row refers to; nil where there is none for it.
-  private func partition(_ number: Expression, of row: Row) throws(SQLError) -> Datum? {
+  /// A row of the referenced table with nothing but the values that a row refers to; nil where it cannot hold them.
+  private func referencedRow(for row: Row) -> Row? {
     var referencedRow = Row(nulls: referenced.columns.count)
     for (position, source) in zip(key.referencedColumns, key.columns) {
       guard let value = keyValue(at: source, of: row, as: referenced.columns[position].type) else { return nil }
       referencedRow[position] = value
     }
+    return referencedRow
+  }
+
+  /// The same with the number of its partition; nil also where there is none.
+  func placedRow(for row: Row) throws(SQLError) -> Row? {
+    guard var placed = referencedRow(for: row) else { return nil }
+    guard let position = referenced.partitionPosition, case .partition(let number)? = layout.sources.first else {
+      return placed
+    }
+    guard let found = try partition(number, of: row) else { return nil }
+    placed[position] = found
+    return placed
+  }
+
+  /// In which partition the key is that a row refers to; nil where there is none for it.
+  private func partition(_ number: Expression, of row: Row) throws(SQLError) -> Datum? {
+    guard let referencedRow = referencedRow(for: row) else { return nil }
     let found = try number.evaluate(row: referencedRow, EvaluationContext(statementTime: 0, transactionTime: 0))
     return found.isNull ? nil : found
   }

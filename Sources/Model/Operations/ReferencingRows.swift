@@ -87,6 +87,8 @@ package struct ReferencingRows {
   private let comparedTypes: [Int: TypeKind]
   /// For each key, the partitions whose rows can refer to it; nil where the foreign key's columns exclude none.
   private let partitions: [Set<Int16>]?
+  /// What the rows have to meet beyond their keys.
+  package var filter: Expression?
 
   package init(_ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key], in catalog: CatalogSnapshot) {
     let compared = key.comparedTypes(of: child, in: catalog)
@@ -127,7 +129,8 @@ package struct ReferencingRows {
 
   /// What holds for just these rows.
   package var condition: Expression {
-    key.scope.map { .and([$0.condition(on: child), hasKey]) } ?? hasKey
+    if key.scope == nil, filter == nil { return hasKey }
+    return .and([key.scope?.condition(on: child), hasKey, filter].compactMap(\.self))
   }
 
   private var hasKey: Expression {
@@ -139,7 +142,8 @@ package struct ReferencingRows {
     return .and(keys.count == 1 ? lists : lists + [.or(keys.map { condition(of: $0) })])
   }
 
-  private func condition(of gone: GoneKeys.Key) -> Expression {
+  /// What holds for the rows that refer to one key.
+  package func condition(of gone: GoneKeys.Key) -> Expression {
     let parts = zip(key.columns, gone.old).map { position, value in
       Expression.inList(column(position), [constant(value, position)])
     }

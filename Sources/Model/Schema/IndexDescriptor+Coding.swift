@@ -49,6 +49,8 @@ extension ByteWriter {
     if key.referencedPartition != nil { bits |= ByteReader.partitionBit }
     if !key.placesSetOnDelete.isEmpty { bits |= ByteReader.placesBit }
     if !key.enabledIn.isEmpty { bits |= ByteReader.enabledBit }
+    if !key.isEnforced { bits |= ByteReader.notEnforcedBit }
+    if key.hasPeriod { bits |= ByteReader.periodBit }
     write(bits)
     if !key.enabledIn.isEmpty {
       writeArray(key.enabledIn.referring) { $0.writeVarint(UInt64($1.rawValue)) }
@@ -97,6 +99,8 @@ extension ByteReader {
   fileprivate static let partitionBit: UInt8 = 1 << 6
   fileprivate static let placesBit: UInt8 = 1 << 3
   fileprivate static let enabledBit: UInt8 = 1 << 7
+  fileprivate static let notEnforcedBit: UInt8 = 1 << 2
+  fileprivate static let periodBit: UInt8 = 1 << 4
 
   /// - Throws: `malformed` unless as many columns refer as are referred to.
   package mutating func readForeignKey() throws(CodingError) -> ForeignKey {
@@ -113,9 +117,12 @@ extension ByteReader {
       onDelete: try readCase("referential action"), onUpdate: try readCase("referential action"),
       isMatchFull: try readBool(), isValidated: try readBool())
     let bits = try readByte()
-    let flags = Self.scopeBit | Self.partitionBit | Self.placesBit | Self.enabledBit
+    let flags =
+      Self.scopeBit | Self.partitionBit | Self.placesBit | Self.enabledBit | Self.notEnforcedBit | Self.periodBit
     guard let deferral = ConstraintDeferral(rawValue: bits & ~flags) else { throw .malformed(what: "deferral") }
     key.deferral = deferral
+    key.isEnforced = bits & Self.notEnforcedBit == 0
+    key.hasPeriod = bits & Self.periodBit != 0
     if bits & Self.enabledBit != 0 {
       key.enabledIn.referring = try readArray { reader throws(CodingError) in try reader.readTableID() }
       key.enabledIn.referenced = try readArray { reader throws(CodingError) in try reader.readTableID() }

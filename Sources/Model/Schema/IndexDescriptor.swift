@@ -116,6 +116,10 @@ package struct ForeignKeyDefinition<Table: Sendable, Index: Sendable>: Sendable 
   package var referencedPartition: ReferencedPartition?
   /// The catalog sets it when it adds the key or a partition.
   package var enabledIn = EnabledObjects()
+  /// False behind `NOT ENFORCED`: nothing checks it, it has no actions, and it is never validated.
+  package var isEnforced = true
+  /// Whether its last column is a `PERIOD`, which the referenced rows have to cover together.
+  package var hasPeriod = false
 
   package init(
     name: String, columns: [Int], referencedTable: Table, referencedColumns: [Int], referencedIndex: Index?,

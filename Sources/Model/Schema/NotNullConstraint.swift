@@ -28,9 +28,11 @@ package struct NotNullConstraint: Sendable {
 }
 
 extension TableDescriptor {
-  /// In the order of the columns.
+  /// In the order of the columns, without those that a check stands for.
   package var notNullConstraints: [NotNullConstraint] {
-    let positions = columns.indices.filter { columns[$0].isNotNull && !columns[$0].isHidden }
+    let positions = columns.indices.filter {
+      columns[$0].isNotNull && !columns[$0].isHidden && notNullCheck(at: $0) == nil
+    }
     var taken = Set(positions.compactMap { columns[$0].notNullName })
     taken.formUnion(checks.map(\.name) + foreignKeys.map(\.name) + indexes.map(\.name) + [primaryKey.constraintName])
     return positions.map { position in
@@ -39,6 +41,11 @@ extension TableDescriptor {
       taken.insert(own)
       return NotNullConstraint(position: position, name: own)
     }
+  }
+
+  /// The check that stands for the `NOT NULL` of a column.
+  package func notNullCheck(at position: Int) -> CheckConstraint? {
+    checks.first { $0.isNotNull && scope(of: $0) == nil && $0.expression.columnsUsed.contains(position) }
   }
 
   package func notNullConstraint(named name: String) -> NotNullConstraint? {

@@ -128,6 +128,8 @@ extension ByteWriter {
     var marks = check.isValidated ? CheckConstraint.validatedMark : 0
     if check.isInherited { marks |= CheckConstraint.inheritedMark }
     if !check.isInheritable { marks |= CheckConstraint.noInheritMark }
+    if !check.isEnforced { marks |= CheckConstraint.notEnforcedMark }
+    if check.isNotNull { marks |= CheckConstraint.notNullMark }
     write(marks)
   }
 
@@ -268,10 +270,12 @@ extension ByteReader {
   package mutating func readCheckConstraint() throws(CodingError) -> CheckConstraint {
     var check = CheckConstraint(name: try readString(), expression: try readExpression(), sql: try readStoredSQL())
     let marks = try readByte()
-    guard marks < 2 * CheckConstraint.noInheritMark else { throw .malformed(what: "check") }
+    guard marks < 2 * CheckConstraint.notNullMark else { throw .malformed(what: "check") }
     check.isValidated = marks & CheckConstraint.validatedMark != 0
     check.isInherited = marks & CheckConstraint.inheritedMark != 0
     check.isInheritable = marks & CheckConstraint.noInheritMark == 0
+    check.isEnforced = marks & CheckConstraint.notEnforcedMark == 0
+    check.isNotNull = marks & CheckConstraint.notNullMark != 0
     return check
   }
 
@@ -297,6 +301,8 @@ extension CheckConstraint {
   fileprivate static let validatedMark: UInt8 = 1
   fileprivate static let inheritedMark: UInt8 = 2
   fileprivate static let noInheritMark: UInt8 = 4
+  fileprivate static let notEnforcedMark: UInt8 = 8
+  fileprivate static let notNullMark: UInt8 = 16
 }
 
 extension PrimaryKey {

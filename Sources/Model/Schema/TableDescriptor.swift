@@ -371,6 +371,10 @@ package struct CheckConstraint: Sendable {
   package var isInherited = false
   /// False behind `NO INHERIT`.
   package var isInheritable = true
+  /// False behind `NOT ENFORCED`: no row has to keep it, and it is never validated.
+  package var isEnforced = true
+  /// Whether it stands for a `NOT NULL` that is `NOT VALID` or `NO INHERIT`. A column's own mark can say neither.
+  package var isNotNull = false
   package init(name: String, expression: Expression, sql: String, isValidated: Bool = true) {
     self.isValidated = isValidated
     self.name = name

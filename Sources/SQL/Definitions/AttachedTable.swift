@@ -11,6 +11,7 @@ struct AttachedTable {
   let catalog: CatalogSnapshot
   /// Whether the table may lack checks and generation expressions. It gets them as a partition.
   let mayLackRules: Bool
+  let dialect: Dialect
 
   /// - Throws: 42804, as PostgreSQL says it.
   func requireAllOfTheTable() throws(SQLError) {
@@ -31,7 +32,7 @@ struct AttachedTable {
       }
       try require(own, toBe: column)
     }
-    for check in table.checks {
+    for check in table.checks where !check.isNotNull {
       guard let own = given.checks.first(where: { $0.name == check.name }) else {
         if mayLackRules { continue }
         throw SQLError(.datatypeMismatch, "child table is missing constraint \"\(check.name)\"")
@@ -41,9 +42,10 @@ struct AttachedTable {
           .datatypeMismatch,
           "child table \"\(given.name)\" has different definition for check constraint \"\(check.name)\"")
       }
-      if check.isValidated, !own.isValidated {
+      if check.isValidated && !own.isValidated || check.isEnforced && !own.isEnforced {
+        let kind = own.isEnforced ? "NOT VALID" : "NOT ENFORCED"
         throw SQLError(
-          "42P17", "constraint \"\(check.name)\" conflicts with NOT VALID constraint on child table \"\(given.name)\"")
+          "42P17", "constraint \"\(check.name)\" conflicts with \(kind) constraint on child table \"\(given.name)\"")
       }
     }
   }
@@ -63,16 +65,34 @@ struct AttachedTable {
   private func require(_ own: ColumnDescriptor, toBe column: ColumnDescriptor) throws(SQLError) {
     try Self.requireType(of: own, in: given, toBe: column)
     let name = "column \"\(column.name)\""
-    guard own.isNotNull || !column.isNotNull else {
-      throw SQLError(.datatypeMismatch, "\(name) in child table must be marked NOT NULL")
+    try requireNotNull(of: own, like: column)
+    guard case .generated(let value, _)? = column.defaultValue else {
+      guard own.isGenerated, dialect >= .postgres18 else { return }
+      throw SQLError(.datatypeMismatch, "\(name) in child table must not be a generated column")
     }
-    guard case .generated(let value, _)? = column.defaultValue else { return }
     guard case .generated(let ownValue, _)? = own.defaultValue else {
       if mayLackRules, own.defaultValue == nil { return }
       throw SQLError(.datatypeMismatch, "\(name) in child table must be a generated column")
     }
-    guard moved(ownValue).isSame(as: value) else {
+    guard own.isVirtual == column.isVirtual else {
+      throw SQLError(.datatypeMismatch, "\(name) inherits from generated column of different kind")
+    }
+    guard moved(ownValue).isSame(as: value) || dialect >= .postgres18 && !table.isDivided else {
+      if dialect >= .postgres18 { throw .unsupported("a partition with another generation expression for \(name)") }
       throw SQLError(.datatypeMismatch, "\(name) in child table has a conflicting generation expression")
+    }
+  }
+
+  private func requireNotNull(of own: ColumnDescriptor, like column: ColumnDescriptor) throws(SQLError) {
+    let wanted = table.position(ofColumn: column.id).flatMap(table.notNullCheck)
+    guard !own.isNotNull, column.isNotNull || wanted != nil && !mayLackRules else { return }
+    guard let check = given.position(ofColumn: own.id).flatMap(given.notNullCheck) else {
+      throw SQLError(.datatypeMismatch, "column \"\(column.name)\" in child table must be marked NOT NULL")
+    }
+    guard check.isInheritable, check.isValidated || !column.isNotNull && wanted?.isValidated == false else {
+      let kind = check.isInheritable ? "NOT VALID" : "non-inherited"
+      throw SQLError(
+        "42P17", "constraint \"\(check.name)\" conflicts with \(kind) constraint on child table \"\(given.name)\"")
     }
   }
 
@@ -86,7 +106,6 @@ struct AttachedTable {
     where relation.tablespace != given.tablespace {
       parts.append("tablespace of index \"\(relation.name)\"")
     }
-    for index in given.indexes where index.isExclusion { parts.append("constraint \"\(index.name)\"") }
     for trigger in given.triggers where !trigger.suitsPartition { parts.append("trigger \"\(trigger.name)\"") }
     guard let part = parts.first else { return }
     throw .unsupported(

@@ -69,7 +69,7 @@ struct ConstraintBuilder {
   func exclusion(_ constraint: ConstraintSyntax, _ syntax: CreateIndexSyntax, _ deferral: ConstraintDeferral)
     throws(SQLError) -> NewIndex
   {
-    guard table.partitioning == nil else {
+    guard !table.isRegional, table.partitioning == nil || context.dialect >= .postgres18 else {
       let kind = table.isRegional ? "regional" : "partitioned"
       throw SQLError(.featureNotSupported, "exclusion constraints are not supported on \(kind) tables")
     }
@@ -280,6 +280,10 @@ struct ConstraintBuilder {
       }
       positions = key
     }
+    if syntax.hasPeriod, syntax.onUpdate != .noAction || syntax.onDelete != .noAction {
+      let event = syntax.onUpdate == .noAction ? "DELETE" : "UPDATE"
+      throw SQLError(.featureNotSupported, "unsupported ON \(event) action for foreign key constraint using PERIOD")
+    }
     for name in syntax.referencedColumns {
       guard let position = referenced.position(ofColumnNamed: name), !referenced.columns[position].isHidden else {
         try SystemColumns.requireNone(name, in: referenced, at: constraint.location)
@@ -312,9 +316,12 @@ struct ConstraintBuilder {
     var key = NewForeignKey(
       name: name, columns: columns, referencedTable: referenced.id == table.id ? nil : referenced.id,
       referencedColumns: positions,
-      referencedIndex: try keyIndex(of: positions, in: referenced, at: constraint.location),
+      referencedIndex: try keyIndex(
+        of: positions, in: referenced, hasPeriod: syntax.hasPeriod, at: constraint.location),
       onDelete: syntax.onDelete, onUpdate: syntax.onUpdate, isMatchFull: syntax.isMatchFull,
       deferral: syntax.deferral)
+    key.isEnforced = constraint.isEnforced
+    key.hasPeriod = syntax.hasPeriod
     for name in syntax.columnsSetOnDelete {
       guard let place = columns.firstIndex(of: try position(of: name, at: constraint.location)) else {
         throw SQLError(
@@ -325,6 +332,9 @@ struct ConstraintBuilder {
     }
     guard let object = key.referencedTable.flatMap({ context.catalog.tables[$0] }), object.partition != nil else {
       return key
+    }
+    guard !key.hasPeriod else {
+      throw .unsupported("a foreign key with PERIOD to a partition", hint: "Refer to the partitioned table.")
     }
     return try self.key(key, toPartition: object, at: syntax.referenced.location)
   }
@@ -347,14 +357,17 @@ struct ConstraintBuilder {
   }
 
   /// The unique index over just these columns; nil if they are the primary key.
-  private func keyIndex(of positions: [Int], in table: TableDescriptor, at location: Int?) throws(SQLError) -> String? {
+  private func keyIndex(of positions: [Int], in table: TableDescriptor, hasPeriod: Bool, at location: Int?)
+    throws(SQLError) -> String?
+  {
     let wanted = Set(positions)
     if wanted.count == positions.count {
       let key = table.userKeyPositions
-      if table.hasUserKey, key.count == wanted.count, Set(key) == wanted { return nil }
+      if table.hasUserKey, !hasPeriod, key.count == wanted.count, Set(key) == wanted { return nil }
       let matching = table.indexes.filter { index in
         let keys = index.userKeys(of: table)
-        return index.isUnique && index.predicate == nil && index.state.isReadable && keys.count == wanted.count
+        let isOfKind = hasPeriod ? index.isTemporal && keys.last?.column == positions.last : index.isUnique
+        return isOfKind && index.predicate == nil && index.state.isReadable && keys.count == wanted.count
           && Set(keys.compactMap(\.column)) == wanted
       }
       let isPlain = table.partitioning == nil && context.catalog.tables[table.id]?.partition == nil
@@ -416,12 +429,20 @@ struct ConstraintBuilder {
       let what = table.checks.contains { $0.name == name } ? "check constraint \"\(name)\"" : "constraint \"\(name)\""
       throw SQLError(.duplicateObject, "\(what) already exists", at: constraint.location)
     }
-    let name = constraint.name ?? freeName(middle.map { [$0] } ?? [], "check", isTaken: isTaken)
+    let suffix = constraint.checkedColumn == nil ? "check" : "not_null"
+    let name = constraint.name ?? freeName(middle.map { [$0] } ?? [], suffix, isTaken: isTaken)
     let sql = binder.storedText(of: condition, boundAs: bound, by: deparser)
     if bound.needsSession { try context.catalog.requireUpgrade(for: "checks that read the catalog or settings") }
     var check = CheckConstraint(name: name, expression: binder.stored(bound.leftToSession), sql: "CHECK (\(sql))")
     check.isInheritable =
       !constraint.isUninherited || context.catalog.clusterVersion < ClusterVersion.inheritance
+    check.isEnforced = constraint.isEnforced
+    check.isValidated = constraint.isEnforced
+    check.isNotNull = constraint.checkedColumn != nil
+    if check.isNotNull, used.contains(where: { table.columns[$0].isNotNull || table.notNullCheck(at: $0) != nil }) {
+      let state: SQLState = table.id == TableID(0) ? .syntaxError : .objectNotInPrerequisiteState
+      throw SQLError(state, "column \"\(middle ?? "")\" has a not-null constraint already")
+    }
     return check
   }
 }

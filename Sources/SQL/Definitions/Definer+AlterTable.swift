@@ -132,8 +132,7 @@ extension Definer {
     if leavesOutPartitions { try alteration.requireFitForOnly(table) }
     guard case .addConstraint(let constraint) = alteration else { return }
     switch constraint.kind {
-    case .foreignKey where !isOnly && constraint.skipsValidation && facts.dialect >= .postgres18:
-      throw .unsupported("a NOT VALID foreign key on a partitioned table", hint: "Leave out NOT VALID.")
+    case .foreignKey where !isOnly && constraint.skipsValidation && facts.dialect >= .postgres18: break
     case .foreignKey(let key) where isOnly || constraint.skipsValidation:
       throw SQLError(
         .wrongObjectType,
@@ -226,7 +225,8 @@ extension Definer {
     case .setExpression(let name, let value): try await setExpression(value, of: name, in: table, changes)
     case .dropExpression(let name, let isMissingFine):
       try await dropExpression(name, ifExists: isMissingFine, of: table, changes)
-    case .alterConstraint(let name, let deferral): try await alterConstraint(name, deferral, of: table, changes)
+    case .alterConstraint(let name, let deferral, let isEnforced):
+      try await alterConstraint(name, deferral, isEnforced: isEnforced, of: table, changes)
     case .changeOwner(let role): try await store(try await owned(table, by: role), by: "ALTER TABLE", in: changes)
     case .tune(let column):
       if let column, table.syntaxType == .table { _ = try catalog.shape(of: table).requirePosition(of: column) }

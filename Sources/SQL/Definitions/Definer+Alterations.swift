@@ -148,7 +148,7 @@ extension Definer {
         let new = try builder.exclusion(constraint, syntax, deferral)
         if new.isPrimaryKey {
           try table.requireNoPrimaryKey()
-          for position in new.keys.compactMap(\.column) {
+          for position in new.keys.compactMap(\.column) where position != table.partitionPosition {
             try await setNotNull(true, table.columns[position].name, of: table, changes)
           }
         }
@@ -217,6 +217,9 @@ extension Definer {
   private func requireAll(
     of table: TableDescriptor, keep check: CheckConstraint, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    if check.isNotNull, table.scope(of: check) == nil, let position = check.expression.columnsUsed.first {
+      return try await requireNoNulls(in: position, of: table.id, changes)
+    }
     var error = SQLError(
       .checkViolation, "check constraint \"\(check.name)\" of relation \"\(table.name)\" is violated by some row")
     (error.schema, error.table, error.constraint) = (table.schema, table.name, check.name)
@@ -243,6 +246,11 @@ extension Definer {
   func validateConstraint(
     _ name: String, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    if table.checks.contains(where: { $0.name == name && !$0.isEnforced })
+      || table.foreignKeys.contains(where: { $0.name == name && !$0.isEnforced })
+    {
+      throw SQLError(.objectNotInPrerequisiteState, "cannot validate NOT ENFORCED constraint")
+    }
     if let check = table.checks.first(where: { $0.name == name }) {
       if check.isValidated { return }
       try await requireAll(table.id, check, changes)
@@ -278,49 +286,66 @@ extension Definer {
     by name: String, of table: TableID, in scope: PartitionScope?, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let deadline = changes.deadline
+    let given = try changes.table(table).foreignKeys.first { $0.name == name }
+    if given?.isEnforced == false { return }
     if changes.transaction == nil {
       return try await ReferenceValidation(key: name, table: table, scope: scope, changes: changes).run()
     }
-    // A global key could move between the locks of two partitions.
-    if let key = try changes.table(table).foreignKeys.first(where: { $0.name == name }),
-      try ReferencedKeys(of: key, on: try changes.table(table), in: changes.catalog).partitionNumbers != nil
-    {
-      try await changes.lock(key.referencedTable)
+    // A global key could move between the locks of two partitions, and the search for periods locks no rows.
+    if let given {
+      let keys = try ReferencedKeys(of: given, on: try changes.table(table), in: changes.catalog)
+      if given.hasPeriod || keys.partitionNumbers != nil { try await changes.lock(given.referencedTable) }
     }
     try await changes.scan(table, scope: scope) { (rows, table, transaction) throws(SQLError) in
       guard let key = table.foreignKeys.first(where: { $0.name == name }) else {
         throw SQLError(.undefinedObject, "the constraint was dropped by another statement")
       }
+      func found(by read: TableRead) async throws(SQLError) -> [Row] {
+        let locking = key.hasPeriod ? Exclusion.locking : ReferencedKeys.locking
+        return if transaction.hasSnapshot {
+          try await transaction.readNewest(read, locking: locking, deadline: deadline).all()
+        } else {
+          try await transaction.read(read, locking: locking, deadline: deadline).all()
+        }
+      }
+      if key.hasPeriod {
+        let periods = try ReferencedPeriods(of: key, on: table, in: changes.catalog)
+        if let violation = try await periods.violations(by: rows, reading: found).first { throw violation.error }
+        return
+      }
       var keys = try ReferencedKeys(of: key, on: table, in: changes.catalog)
       for row in rows { try keys.add(row) }
-      guard let read = keys.read else { return }
-      let batches =
-        if transaction.hasSnapshot {
-          try await transaction.readNewest(read, locking: ReferencedKeys.locking, deadline: deadline)
-        } else {
-          try await transaction.read(read, locking: ReferencedKeys.locking, deadline: deadline)
-        }
-      var found: [Row] = []
-      while let batch = try await batches.next() { found += batch }
-      try keys.check(found)
+      if let read = keys.read { try keys.check(try await found(by: read)) }
     }
   }
 
-  /// `ALTER CONSTRAINT … DEFERRABLE`, of foreign keys only, as in PostgreSQL.
+  /// `ALTER CONSTRAINT … DEFERRABLE` and `ENFORCED`, of foreign keys only, as in PostgreSQL.
   func alterConstraint(
-    _ name: String, _ deferral: ConstraintDeferral, of table: TableDescriptor, _ changes: SchemaChanges
+    _ name: String, _ deferral: ConstraintDeferral?, isEnforced: Bool?, of table: TableDescriptor,
+    _ changes: SchemaChanges
   ) async throws(SQLError) {
-    guard table.foreignKeys.contains(where: { $0.name == name }) else {
+    guard let key = table.foreignKeys.first(where: { $0.name == name }) else {
       guard table.constraintNames.contains(name) else {
         throw SQLError(.undefinedObject, "constraint \"\(name)\" of relation \"\(table.name)\" does not exist")
       }
       throw SQLError(
         .wrongObjectType, "constraint \"\(name)\" of relation \"\(table.name)\" is not a foreign key constraint")
     }
+    let isSwitched = isEnforced ?? key.isEnforced != key.isEnforced
+    if isSwitched {
+      guard !table.isRegional else { throw .unsupported("ENFORCED or NOT ENFORCED for a key of a regional table") }
+      // The writers of the referenced table have to follow, too.
+      try await requireNoPendingChecks(of: name, in: table, changes)
+      try await changes.redefine(key.referencedTable) { _ in }
+    }
     try await changes.redefine(table.id) { table in
       guard let place = table.foreignKeys.firstIndex(where: { $0.name == name }) else { return }
-      table.foreignKeys[place].deferral = deferral
+      table.foreignKeys[place].deferral = deferral ?? key.deferral
+      guard isSwitched else { return }
+      table.foreignKeys[place].isEnforced = !key.isEnforced
+      table.foreignKeys[place].isValidated = false
     }
+    if isSwitched { try await validateForeignKey(name, of: table.id, changes) }
   }
 
   /// - Returns: whether there is such a constraint.

@@ -24,7 +24,7 @@ extension Definer {
     // pg_dump attaches empty tables, with ONLY. In dumps of earlier releases they have no checks.
     let comparison = AttachedTable(
       given: catalog.presented(given), table: catalog.presentedInTableOrder(parent), catalog: catalog,
-      mayLackRules: isOnly && isEmpty)
+      mayLackRules: isOnly && isEmpty, dialect: facts.dialect)
     let place = try PartitionBuilder(
       context: bindingContext(), table: table, parent: parent.partition == nil ? nil : parent, name: given.name
     ).partition(bound)

@@ -234,10 +234,20 @@ extension Definer {
           .syntaxError, "column \"\(name)\" of relation \"\(table.name)\" is an identity column")
       }
     }
+    let check = current.notNullCheck(at: position)
+    if let check {
+      guard check.isInheritable || !isNotNull else {
+        throw SQLError(
+          .featureNotSupported,
+          "cannot change NO INHERIT status of NOT NULL constraint \"\(check.name)\" on relation \"\(table.name)\"")
+      }
+      _ = try await dropConstraint(check.name, of: current, cascade: false, changes)
+    }
     if column.isNotNull == isNotNull { return }
     try await changes.redefine(table.id) { table throws(SQLError) in
       guard let position = table.position(ofColumn: column.id) else { return }
       table.columns[position].isNotNull = isNotNull
+      if isNotNull, let check { table.columns[position].notNullName = check.name }
       guard !isNotNull, let name = table.columns[position].notNullName else { return }
       table.comments[.constraint(name)] = nil
       table.columns[position].notNullName = nil
@@ -392,6 +402,7 @@ extension AlterationSyntax {
     case .addConstraint(let constraint):
       switch constraint.kind {
       case .primaryKey, .deferrablePrimaryKey, .usingIndex: false
+      case .exclusion: constraint.temporalKey != .primary
       default: true
       }
     case .setTrait: false

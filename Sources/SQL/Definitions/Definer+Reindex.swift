@@ -82,7 +82,7 @@ extension Definer {
       }
       return catalog.objects(in: name).flatMap { $0.partition == nil ? $0.indexes : indexes(ofPartition: $0) }
     case .database(let name, let isSystem):
-      guard facts.record(ofDatabase: name) == facts.record(ofDatabase: facts.database) else {
+      guard facts.record(ofDatabase: name ?? facts.database) == facts.record(ofDatabase: facts.database) else {
         throw SQLError(.featureNotSupported, "can only reindex the currently open database")
       }
       if isSystem { return [] }

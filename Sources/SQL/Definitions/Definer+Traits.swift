@@ -42,7 +42,7 @@ extension Definer {
       throw SQLError(.undefinedObject, "index \"\(name)\" for table \"\(table.name)\" does not exist")
     }
     let isOfValues = index.userKeys(of: table).allSatisfy { $0.column.map { table.columns[$0].isNotNull } ?? false }
-    guard index.isUnique, index.predicate == nil, isOfValues else {
+    guard index.isUnique || index.isTemporal, index.predicate == nil, isOfValues else {
       throw SQLError(.wrongObjectType, "index \"\(name)\" cannot be used as replica identity")
     }
     return index.relation.rawValue
@@ -81,7 +81,7 @@ extension Definer {
     var object = isOfRole ? try role(.named(name)) : try database(named: name)
     if !isOfRole {
       try rights.requireOwnership(of: shown(object))
-    } else if !rights.managesRoles || object.role?.isSuperuser == true {
+    } else if !rights.manages(object.id) || object.role?.isSuperuser == true {
       try rights.requireSuperuser(to: "comment on this role")
     }
     object.comments[.whole] = text

@@ -53,6 +53,10 @@ extension Definer {
             sql: StoredQuery.text(of: [.select(syntax.query)], names), dependencies: dependencies)),
         schema: schema, name: syntax.relation.name)
       made.columns = try columns(of: plan, named: syntax.columnNames, isStored: false)
+      // Dialect 15 has always taken such views.
+      for column in made.columns where facts.dialect >= .postgres18 {
+        try TableBuilder.requireStorable(column.type, in: column.name, at: nil)
+      }
       try apply(syntax.options, to: &made)
       view = made
     } catch { throw error.located(in: sourceText) }

@@ -101,7 +101,10 @@ extension IndexMethod {
   ) throws(SQLError)
     -> Key
   {
-    if type.kind.rangeOfParts != nil { try KeyEncoder.requireOrder(of: type) }
+    if type.kind.rangeOfParts != nil {
+      if name != .gist { try KeyEncoder.requireOrder(of: type) }
+      try catalog.requireUpgrade(for: "indexes on multiranges", to: ClusterVersion.periods)
+    }
     let typeName = TypeCatalog.format(SQLType(type.kind))
     let available = OperatorClass.all.filter { candidate in
       candidate.method == name

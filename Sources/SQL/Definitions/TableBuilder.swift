@@ -184,13 +184,13 @@ struct TableBuilder {
     let made = columns
     let places = source.columns.map { column in made.firstIndex { $0.name == column.name } ?? 0 }
     func moved(_ expression: Expression) -> Expression { expression.mapColumns { places[$0] } }
-    if like.options.contains(.constraints) {
-      for given in source.checks {
-        var check = CheckConstraint(name: given.name, expression: moved(given.expression), sql: given.sql)
-        check.isInheritable = given.isInheritable
-        if !check.isInheritable { try builder.requireUndivided() }
-        try add(named: check.name, to: &builder) { _ in check }
-      }
+    for given in source.checks where given.isNotNull || like.options.contains(.constraints) {
+      var check = given
+      check.expression = moved(given.expression)
+      check.isValidated = given.isEnforced
+      check.isInherited = false
+      if !check.isInheritable { try builder.requireUndivided() }
+      try add(named: check.name, to: &builder) { _ in check }
     }
     if like.options.contains(.generated) {
       for column in source.visibleColumns {
@@ -213,7 +213,8 @@ struct TableBuilder {
       var copied = NewIndex(
         name: context.freeRelationName(
           tableName, index.isPrimaryKey ? [] : names,
-          index.isPrimaryKey ? "pkey" : index.isExclusion ? "excl" : index.isConstraint ? "key" : "idx",
+          index.isPrimaryKey
+            ? "pkey" : index.isExclusion && !index.isTemporal ? "excl" : index.isConstraint ? "key" : "idx",
           schema: builder.table.schema
         ) { name in builder.takenNames.contains(name) }, isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
         isConstraint: index.isConstraint, keys: keys, includes: index.includes.map { places[$0] },
@@ -431,7 +432,9 @@ struct TableBuilder {
           at: constraint.location)
       }
       columns[column].isNotNull = true
-      if let name = constraint.name, context.dialect >= .postgres18 { try nameNotNull(of: column, name) }
+      if let name = constraint.name, context.dialect >= .postgres18 {
+        try nameNotNull(of: column, name, by: constraint)
+      }
     case .defaultValue(let value): if let column { try setDefault(value, of: column, at: constraint.location) }
     case .identity(let always, let options):
       guard let column else { break }
@@ -468,9 +471,11 @@ struct TableBuilder {
     }
   }
 
-  private mutating func nameNotNull(of column: Int, _ name: String) throws(SQLError) {
+  private mutating func nameNotNull(of column: Int, _ name: String, by constraint: ConstraintSyntax) throws(SQLError) {
     if let other = columns[column].notNullName, other != name {
-      throw SQLError(.internalError, "conflicting not-null constraint names \"\(other)\" and \"\(name)\"")
+      throw SQLError(
+        constraint.column == nil ? .internalError : .syntaxError,
+        "conflicting not-null constraint names \"\(other)\" and \"\(name)\"")
     }
     columns[column].notNullName = name
     guard columns.count(where: { $0.notNullName == name }) == 1 else { throw .constraintExists(name, on: tableName) }

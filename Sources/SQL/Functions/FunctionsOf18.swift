@@ -119,22 +119,44 @@ extension FunctionLibrary {
     }
   }
 
-  /// An interval has weeks, and the quarters of a negative one are negative.
-  private static func field(_ unit: Datum, of value: Datum) throws(SQLError) -> Numeric {
+  /// An interval has weeks, and the quarters of a negative one are negative. An infinite one has only the fields that grow.
+  private static func field(_ name: Datum, of value: Datum) throws(SQLError) -> Numeric? {
     let interval = try value.interval()
-    switch DateTimeUnit(named: try unit.string()) {
-    case .week: return Numeric(Int64(interval.days / 7))
-    case .quarter where interval.months < 0: return Numeric(Int64(interval.months % 12 / 3 - 1))
-    default: return try DateTime.extract(try unit.string(), from: interval)
+    let unit = DateTimeUnit(named: try name.string())
+    let field =
+      switch unit {
+      case .week: Numeric(Int64(interval.days / 7))
+      case .quarter where interval.months < 0: Numeric(Int64(interval.months % 12 / 3 - 1))
+      default: try DateTime.extract(try name.string(), from: interval)
+      }
+    if interval.isFinite { return field }
+    guard [.hour, .day, .year, .decade, .century, .millennium, .epoch].contains(unit) else { return nil }
+    return interval.months < 0 ? .negativeInfinity : .infinity
+  }
+
+  /// Those that give an infinite interval, where dialect 15 has an error.
+  private mutating func defineInfiniteIntervals() {
+    for id: UInt32 in [1188, 2031] {
+      binary(.id(FunctionID(id).changedIn18.rawValue)) { (a, b) throws(SQLError) in
+        if let infinite = try DateTime.infiniteDistance(try a.instant(), try b.instant()) { return .interval(infinite) }
+        return .interval(try DateTime.subtract(try b.instant(), from: try a.instant()))
+      }
+    }
+    binary(.id(FunctionID(1618).changedIn18.rawValue)) { (interval, factor) throws(SQLError) in
+      .interval(try interval.interval().multiplied(by: try factor.double(), in: .postgres18))
+    }
+    binary(.id(FunctionID(1624).changedIn18.rawValue)) { (factor, interval) throws(SQLError) in
+      .interval(try interval.interval().multiplied(by: try factor.double(), in: .postgres18))
     }
   }
 
   private mutating func defineTimesOf18() {
+    defineInfiniteIntervals()
     binary(.id(FunctionID(6204).changedIn18.rawValue)) { (unit, interval) throws(SQLError) in
-      .numeric(try Self.field(unit, of: interval))
+      try Self.field(unit, of: interval).map { .numeric($0) } ?? .null
     }
     binary(.id(FunctionID(1172).changedIn18.rawValue)) { (unit, interval) throws(SQLError) in
-      .float8(try Self.field(unit, of: interval).toDouble)
+      try Self.field(unit, of: interval).map { .float8($0.toDouble) } ?? .null
     }
     for (name, isAdded) in [("pl", true), ("mi", false)] {
       defineShift(Routine(name: "timestamptz_\(name)_interval_at_zone"), isAdded: isAdded)

@@ -148,7 +148,7 @@ extension TableDescriptor {
 
   /// The columns of an index that a foreign key can refer to; none unless it is unique over plain columns and all rows.
   package func referableColumns(of index: IndexDescriptor) -> [Int] {
-    guard index.isUnique, ownPredicate(of: index) == nil else { return [] }
+    guard index.isUnique || index.isTemporal, ownPredicate(of: index) == nil else { return [] }
     let columns = index.keys.compactMap(\.column)
     return columns.count == index.keys.count ? columns : []
   }

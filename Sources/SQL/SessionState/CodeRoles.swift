@@ -62,7 +62,7 @@ package final class CodeRoles: Sendable {
   }
 
   private func canBecome(_ role: RoleID, _ other: RoleID) -> Bool {
-    other == .everyone || rights.of(role).isMember(of: other)
+    other == .everyone || rights.of(role).maySet(role: other)
   }
 
   /// The path with which the role's own sessions begin. Temporary objects come last.

@@ -54,13 +54,13 @@ package struct MembershipSyntax: Sendable {
   package var roles: [RoleSyntax]
   package var members: [RoleSyntax]
   package var isGrant = true
-  /// `WITH ADMIN OPTION`, or `ADMIN OPTION FOR`.
-  package var isAdmin = false
-  package var grantor: RoleSyntax?
-  /// `WITH INHERIT …`.
+  /// The options that the statement names; nil for the others. `REVOKE … OPTION FOR` gives false.
+  package var isAdmin: Bool?
   package var inherits: Bool?
-  /// `WITH ADMIN FALSE`, which takes the option from a member that has it.
-  package var deniesAdmin = false
+  package var maySet: Bool?
+  package var grantor: RoleSyntax?
+
+  package var namesOption: Bool { isAdmin != nil || inherits != nil || maySet != nil }
 }
 
 /// What `GRANT` and `REVOKE` say, apart from their objects.

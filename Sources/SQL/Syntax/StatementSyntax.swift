@@ -276,5 +276,6 @@ package enum ReindexSyntax: Sendable {
   case table(RelationSyntax)
   case schema(String)
   /// With `SYSTEM`, only the system catalogs of the database are meant.
-  case database(String, isSystem: Bool)
+  /// Nil for the current one.
+  case database(String?, isSystem: Bool)
 }

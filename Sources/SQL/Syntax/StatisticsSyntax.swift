@@ -26,7 +26,8 @@ extension TreeReader {
       }
     }
     return StatisticsSyntax(
-      names: body.qualifiedName("defnames"), ifNotExists: body.bool("if_not_exists"), kinds: body.names("stat_types"),
+      names: body.qualifiedName("defnames").filter { $0 != ClauseMark.unnamed.rawValue },
+      ifNotExists: body.bool("if_not_exists"), kinds: body.names("stat_types"),
       subjects: subjects, relation: relation(table))
   }
 

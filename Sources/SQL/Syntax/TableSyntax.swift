@@ -108,6 +108,10 @@ package struct ConstraintSyntax: Sendable {
   package var skipsValidation = false
   /// `NO INHERIT`, of a check.
   package var isUninherited = false
+  /// False for a check or a foreign key that is `NOT ENFORCED`. It skips the validation, too.
+  package var isEnforced = true
+  /// Set for the check that stands for a `NOT NULL` which is `NOT VALID` or `NO INHERIT`.
+  package var checkedColumn: String?
   /// Of a `NOT NULL` that stands with no column.
   package var column: String?
   /// Of a generated column.
@@ -135,6 +139,8 @@ package struct ForeignKeySyntax: Sendable {
   package var deferral = ConstraintDeferral.never
   /// Those that `ON DELETE SET NULL` or `SET DEFAULT` names.
   package var columnsSetOnDelete: [String] = []
+  /// Whether `PERIOD` stands before the last column.
+  package var hasPeriod = false
 }
 
 package struct CreateIndexSyntax: Sendable {
@@ -189,7 +195,8 @@ package enum AlterationSyntax: Sendable {
   case setIdentity(column: String, always: Bool?, [OptionSyntax])
   case setExpression(column: String, ExpressionSyntax)
   case dropExpression(column: String, ifExists: Bool)
-  case alterConstraint(String, ConstraintDeferral)
+  /// Nil for what stays.
+  case alterConstraint(String, ConstraintDeferral?, isEnforced: Bool?)
   case setTrait(TraitSyntax)
   case changeOwner(RoleSyntax)
   case setTablespace(String)

@@ -278,7 +278,11 @@ extension TreeReader {
     case "AT_AlterConstraint":
       guard let node = definition?["Constraint"] else { return nil }
       node["contype"]?.skip()
-      return .alterConstraint(node.string("conname") ?? "", deferral(of: node))
+      let name = node.string("conname") ?? ""
+      let deferral = deferral(of: node)
+      let enforcement = clauses.enforcements.last { holds($0.offset) && $0.constraint == name }
+      return .alterConstraint(
+        name, enforcement?.namesDeferral == false ? nil : deferral, isEnforced: enforcement?.isEnforced)
     case "AT_ChangeOwner": return .changeOwner(role(command["newowner"]))
     case "AT_SetTableSpace": return .setTablespace(name)
     case "AT_AddInherit": return .inherit(relation(definition))

@@ -16,7 +16,8 @@ extension TreeReader {
       }
       let name = body.string("name") ?? ""
       if kind == "REINDEX_OBJECT_SCHEMA" { return .reindex(.schema(name)) }
-      return .reindex(.database(name, isSystem: kind == "REINDEX_OBJECT_SYSTEM"))
+      return .reindex(
+        .database(name == ClauseMark.unnamed.rawValue ? nil : name, isSystem: kind == "REINDEX_OBJECT_SYSTEM"))
     // What is committed is on stable storage.
     case "CheckPointStmt": return .needless(command: "CHECKPOINT", notice: nil)
     default: return try access(tag, body).map { .access($0) }
@@ -61,19 +62,16 @@ extension TreeReader {
         throw SQLError("0LP01", "column names cannot be included in GRANT/REVOKE ROLE")
       }
       let (isGrant, grantor) = (body.bool("is_grant"), body["grantor"].map { role($0) })
-      // PostgreSQL 15 ignores CASCADE and GRANTED BY in a REVOKE of roles.
+      // No membership depends on that of its grantor.
       body["behavior"]?.skip()
       var change = MembershipSyntax(
         roles: granted.map { .named($0.name ?? "") }, members: roles(body.list("grantee_roles")),
-        isGrant: isGrant, isAdmin: try namesAdminOption(body), grantor: isGrant ? grantor : nil)
+        isGrant: isGrant, isAdmin: try namesAdminOption(body) ? isGrant : nil, grantor: grantor)
       for option in clauses.membershipOptions where holds(option.offset) {
         switch option.name {
-        case "admin": (change.isAdmin, change.deniesAdmin) = (option.isOn, !option.isOn)
+        case "admin": change.isAdmin = option.isOn
         case "inherit": change.inherits = option.isOn
-        default:
-          guard option.isOn else {
-            throw .unsupported("SET FALSE of a membership", hint: "Every member may SET ROLE.", at: option.offset)
-          }
+        default: change.maySet = option.isOn
         }
       }
       return .membership(change, command: change.isGrant ? "GRANT ROLE" : "REVOKE ROLE")
@@ -113,7 +111,7 @@ extension TreeReader {
     let given = options(body.list("opt"))
     let meant = OptionSyntax.Value.text(body.bool("is_grant") ? "true" : "false")
     if let other = given.first(where: { $0.name != "admin" || $0.value != meant }) {
-      throw .unsupported("this option of a membership", hint: "A membership has only ADMIN OPTION.", at: other.location)
+      throw .unsupported("this option of a membership", at: other.location)
     }
     return body.bool("admin_opt") || !given.isEmpty
   }

@@ -79,7 +79,8 @@ extension TreeReader {
     case "VacuumStmt":
       let isVacuum = body.bool("is_vacuumcmd")
       let options = options(body.list("options"))
-      if let unknown = options.first(where: { !Self.upkeepOptions.contains($0.name) }) {
+      let known = Self.upkeepOptions.union(clauses.dialect >= .postgres18 ? Self.upkeepOptionsOf18 : [])
+      if let unknown = options.first(where: { !known.contains($0.name) }) {
         throw SQLError(
           .syntaxError, "unrecognized \(isVacuum ? "VACUUM" : "ANALYZE") option \"\(unknown.name)\"",
           at: unknown.location)
@@ -114,6 +115,9 @@ extension TreeReader {
   private static let upkeepOptions: Set<String> = [
     "analyze", "verbose", "skip_locked", "freeze", "full", "disable_page_skipping", "index_cleanup", "process_toast",
     "truncate", "parallel",
+  ]
+  private static let upkeepOptionsOf18 = [
+    "process_main", "skip_database_stats", "only_database_stats", "buffer_usage_limit",
   ]
 
   private mutating func copy(_ body: ParseNode) throws(SQLError) -> CopySyntax {

@@ -14,7 +14,7 @@ extension TreeReader {
       let (tag, node) = element.tagged
       switch tag {
       case "ColumnDef": create.columns.append(try column(node))
-      case "Constraint": create.constraints.append(try constraint(node))
+      case "Constraint": create.constraints.append(try constraint(node, isOfNewTable: true))
       case "TableLikeClause":
         create.likes.append(
           TableLikeSyntax(
@@ -58,7 +58,7 @@ extension TreeReader {
         }
         continue
       }
-      column.constraints.append(try self.constraint(body))
+      column.constraints.append(try self.constraint(body, of: column.name))
     }
     return column
   }
@@ -86,7 +86,9 @@ extension TreeReader {
     "citext_pattern_ops", "btree_hstore_ops", "ltree_ops", "vector_ops", "halfvec_ops", "sparsevec_ops",
   ]
 
-  package mutating func constraint(_ body: ParseNode) throws(SQLError) -> ConstraintSyntax {
+  package mutating func constraint(_ body: ParseNode, of column: String? = nil, isOfNewTable: Bool = false)
+    throws(SQLError) -> ConstraintSyntax
+  {
     let location = body.location
     let name = body.string("conname")
     let tablespace = body.string("indexspace")
@@ -105,6 +107,10 @@ extension TreeReader {
         tablespace: tablespace)
       if body.string("contype") == "CONSTR_PRIMARY" { constraint.keyIncludes = body.names("including") }
       constraint.globalOptions = globalOptions
+      if let location, clauses.unenforced.contains(location) {
+        constraint.isEnforced = false
+        constraint.skipsValidation = true
+      }
       return constraint
     }
     if !["CONSTR_IDENTITY", "CONSTR_EXCLUSION"].contains(body.string("contype") ?? "") {
@@ -123,14 +129,15 @@ extension TreeReader {
       return made(.defaultValue(value))
     case "CONSTR_CHECK":
       guard let condition = try optional(body["raw_expr"]) else { return made(.null) }
-      guard case .column(let names, _)? = ClauseMark.notNull.argument(in: condition) else {
-        return made(.check(condition))
-      }
+      guard let argument = ClauseMark.notNull.argument(in: condition) else { return made(.check(condition)) }
+      let name = if case .column(let names, _) = argument { names[names.count - 1] } else { column ?? "" }
       var constraint = made(.notNull)
-      guard !constraint.skipsValidation, !constraint.isUninherited else {
-        throw .unsupported("NOT VALID or NO INHERIT for a NOT NULL constraint", hint: "Use a check.", at: location)
+      if constraint.isUninherited || constraint.skipsValidation && !isOfNewTable {
+        constraint.kind = .check(.isNull(.column([name], at: location), isNegated: true, at: location))
+        constraint.checkedColumn = name
+      } else {
+        constraint.column = name
       }
-      constraint.column = names.last
       return constraint
     case "CONSTR_PRIMARY":
       if let index = body.string("indexname") { return made(usingIndex(index, body)) }
@@ -153,13 +160,7 @@ extension TreeReader {
           deferral(of: body)))
     case "CONSTR_FOREIGN":
       if body.string("fk_matchtype") == "p" { return made(.unsupported("MATCH PARTIAL")) }
-      return made(
-        .foreignKey(
-          ForeignKeySyntax(
-            columns: body.names("fk_attrs"), referenced: relation(body["pktable"]),
-            referencedColumns: body.names("pk_attrs"), onDelete: action(body.string("fk_del_action")),
-            onUpdate: action(body.string("fk_upd_action")), isMatchFull: body.string("fk_matchtype") == "f",
-            deferral: deferral(of: body), columnsSetOnDelete: body.names("fk_del_set_cols"))))
+      return made(.foreignKey(try foreignKey(body)))
     case "CONSTR_ATTR_NOT_DEFERRABLE", "CONSTR_ATTR_IMMEDIATE": return made(.timing)
     case "CONSTR_ATTR_DEFERRABLE", "CONSTR_ATTR_DEFERRED": return made(.unsupported("a deferrable constraint"))
     case "CONSTR_EXCLUSION": return made(.exclusion(try exclusion(body), deferral(of: body)))
@@ -172,6 +173,22 @@ extension TreeReader {
       return constraint
     case let other: return made(.unsupported(other?.dropFirst("CONSTR_".count).description ?? "this constraint"))
     }
+  }
+
+  private func foreignKey(_ body: ParseNode) throws(SQLError) -> ForeignKeySyntax {
+    let mark = ClauseMark.period.rawValue
+    let own = body.names("fk_attrs")
+    let referenced = body.names("pk_attrs")
+    guard referenced.isEmpty || own.contains(mark) == referenced.contains(mark) else {
+      let sides =
+        own.contains(mark) ? "referencing table but not the referenced" : "referenced table but not the referencing"
+      throw SQLError("42830", "foreign key uses PERIOD on the \(sides) table")
+    }
+    return ForeignKeySyntax(
+      columns: own.filter { $0 != mark }, referenced: relation(body["pktable"]),
+      referencedColumns: referenced.filter { $0 != mark }, onDelete: action(body.string("fk_del_action")),
+      onUpdate: action(body.string("fk_upd_action")), isMatchFull: body.string("fk_matchtype") == "f",
+      deferral: deferral(of: body), columnsSetOnDelete: body.names("fk_del_set_cols"), hasPeriod: own.contains(mark))
   }
 
   private func usingIndex(_ name: String, _ body: ParseNode) -> ConstraintSyntax.Kind {

@@ -77,11 +77,14 @@ extension CatalogNames {
   private func has(role: RoleID, _ list: String, _ rights: Rights) throws(SQLError) -> Datum {
     var isHeld = false
     for (word, isOption) in try Self.items(list) {
-      guard word == "member" || word == "usage" else { throw Self.unrecognized(word, in: list) }
-      isHeld =
-        isHeld
-        || (isOption
-          ? rights.isAdmin(of: role) : word == "member" ? rights.isMember(of: role) : rights.hasPrivileges(of: role))
+      let holds: (RoleID) -> Bool =
+        switch word {
+        case "member": rights.isMember(of:)
+        case "usage": rights.hasPrivileges(of:)
+        case "set" where facts.dialect >= .postgres18: rights.maySet(role:)
+        default: throw Self.unrecognized(word, in: list)
+        }
+      isHeld = isHeld || (isOption ? rights.isAdmin(of: role) : holds(role))
     }
     return .bool(isHeld)
   }

@@ -29,24 +29,51 @@ enum CatalogOf18 {
     "stxstattarget": { row, _ in target(row("stxstattarget")) },
     "colllocale": { row, _ in row("colliculocale") },
     "datlocale": { row, _ in row("daticulocale") },
-    "conenforced": { _, _ in .bool(true) },
-    "conperiod": { row, _ in .bool(!row("conexclop").isNull && (try? row("contype").string()) != "x") },
+    "conenforced": { row, input in .bool(constraint(row, input)?.isEnforced ?? true) },
+    "conperiod": { row, input in
+      .bool(constraint(row, input).map { $0.isTemporal || $0.foreignKey?.hasPeriod == true } ?? false)
+    },
     "pubgencols": { _, _ in .text("n") },
     "substream": { row, _ in .text((try? row("substream").boolean()) == true ? "t" : "f") },
     "subpasswordrequired": { _, _ in .bool(true) },
     "suborigin": { _, _ in .text("any") },
     "worker_type": { row, _ in row("pid").isNull ? .null : .text("apply") },
-    "set_option": { _, _ in .bool(true) },
+    "set_option": { row, input in .bool(membership(row, input)?.given.maySet ?? true) },
     "inherit_option": { row, input in
-      guard case .oid(let member) = row("member") else { return .null }
-      return .bool(input.catalog.roleObject(RoleID(member))?.role?.inherits ?? true)
+      .bool(membership(row, input).map { $0.given.inherits ?? $0.member.inherits } ?? true)
     },
     // Of `pg_auth_members`. No other relation gains this column.
     "oid": { row, _ in
-      guard case .oid(let member) = row("member"), case .oid(let role) = row("roleid") else { return .null }
-      return .oid(1 << 31 | member << 15 ^ role)
+      guard case .oid(let member) = row("member"), case .oid(let role) = row("roleid"),
+        case .oid(let grantor) = row("grantor")
+      else { return .null }
+      return .oid(1 << 31 | member << 15 ^ role ^ grantor &* 0x9e37_79b1)
     },
   ]
+
+  /// Of a row of `pg_constraint` that may be not enforced or have a period; nil for most others.
+  private static func constraint(_ row: Earlier, _ input: VirtualTables.Input) -> ListedConstraint? {
+    guard case .oid(let table) = row("conrelid"), case .oid(let oid) = row("oid"),
+      let object = input.catalog.tables[TableID(table)]
+    else { return nil }
+    let whole = object.partition.flatMap { input.catalog.tables[$0.table] } ?? object
+    guard
+      whole.checks.contains(where: { !$0.isEnforced }) || whole.indexes.contains(where: \.isTemporal)
+        || whole.foreignKeys.contains(where: { !$0.isEnforced || $0.hasPeriod })
+    else { return nil }
+    return input.catalog.listedConstraints(of: object).first { $0.oid == oid }
+  }
+
+  /// Of a row of `pg_auth_members`.
+  private static func membership(_ row: Earlier, _ input: VirtualTables.Input)
+    -> (member: RoleDescriptor, given: RoleDescriptor.Membership)?
+  {
+    guard case .oid(let id) = row("member"), case .oid(let role) = row("roleid"),
+      case .oid(let grantor) = row("grantor"),
+      let member = input.catalog.roleObject(RoleID(id))?.role
+    else { return nil }
+    return member.memberships.first { $0.role.rawValue == role && $0.grantor.rawValue == grantor }.map { (member, $0) }
+  }
 
   /// -1 has become NULL.
   private static func target(_ earlier: Datum) -> Datum {

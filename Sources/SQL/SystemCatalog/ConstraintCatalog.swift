@@ -78,7 +78,7 @@ enum ConstraintCatalog {
       let isInherited =
         isCondition && listed.isInheritable || listed.parent != nil || key != nil && listed.table.partitioning != nil
       let check = InheritedPart.check(listed.name)
-      let parentCount = listed.parent == nil ? input.catalog.parents(of: listed.table, passing: check).count : 1
+      let parentCount = max(input.catalog.parents(passing: listed).count, listed.parent == nil ? 0 : 1)
       let isLocal = listed.parent == nil && (parentCount == 0 || !listed.table.onlyInherits(check))
       let row: Row = [
         .oid(listed.oid), .text(listed.name), .oid(RelationCatalog.schemaOID(listed.table.schema, in: input.catalog)),
@@ -112,7 +112,7 @@ enum ConstraintCatalog {
     if let key = listed.foreignKey, let target = catalog.tables[key.referencedTable].map(catalog.columns(of:)) {
       let own = key.columns.filter(listed.table.columns.indices.contains).map { listed.table.columns[$0].type }
       let other = key.referencedColumns.filter(target.columns.indices.contains).map { target.columns[$0].type }
-      let names = own.map { _ in "=" }
+      let names = own.indices.map { key.hasPeriod && $0 == own.count - 1 ? "&&" : "=" }
       return [list(names, other, own), list(names, other, other), list(names, own, own)]
     }
     guard listed.kind == .exclusion || listed.isTemporal,

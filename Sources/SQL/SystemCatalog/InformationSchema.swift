@@ -92,7 +92,7 @@ enum InformationSchema {
         rows.append(
           row(
             object.schema, object.name, column.name, place + 1, column.type,
-            isNotNull: column.isNotNull || domain?.domain?.isNotNull == true,
+            isNotNull: column.isNotNull || table.notNullCheck(at: place) != nil || domain?.domain?.isNotNull == true,
             isUpdatable: table.isTable || writable.dropFirst(place).first == true, defaults, identity: identity,
             isGenerated: isGenerated, domain: domain,
             collation: column.collationOID ?? input.catalog.collation(of: column.domain)))

@@ -36,23 +36,26 @@ enum InformationSchemaConstraints {
   ) { input in
     var rows: [Row] = []
     for table in input.visibleTables {
-      func add(_ name: String, _ type: String, _ deferral: ConstraintDeferral = .never, nullsAreDistinct: Bool? = nil) {
+      func add(
+        _ name: String, _ type: String, _ deferral: ConstraintDeferral = .never, nullsAreDistinct: Bool? = nil,
+        isEnforced: Bool = true
+      ) {
         rows.append([
           .text(input.facts.database), .text(table.schema), .text(name), .text(input.facts.database),
           .text(table.schema), .text(table.name), .text(type), yes(deferral.isDeferrable), yes(deferral == .initially),
-          yes(true), nullsAreDistinct.map { yes($0) } ?? .null,
+          yes(isEnforced), nullsAreDistinct.map { yes($0) } ?? .null,
         ])
       }
       for listed in input.catalog.listedConstraints(of: table) {
         switch listed.kind {
-        case .check: add(listed.name, "CHECK")
-        case .exclusion, .notNull: break
+        case .check, .notNull: add(listed.name, "CHECK", isEnforced: listed.isEnforced)
+        case .exclusion: break
         case .primaryKey: add(listed.name, "PRIMARY KEY")
         case .unique:
           add(
             listed.name, "UNIQUE", listed.deferral,
             nullsAreDistinct: !(table.index(named: listed.name)?.nullsAreEqual ?? false))
-        case .foreignKey: add(listed.name, "FOREIGN KEY", listed.foreignKey?.deferral ?? .never)
+        case .foreignKey: add(listed.name, "FOREIGN KEY", listed.deferral, isEnforced: listed.isEnforced)
         }
       }
       for column in notNulls(of: table, input) { add(column.name, "CHECK") }
@@ -67,7 +70,7 @@ enum InformationSchemaConstraints {
       "column_name", "ordinal_position", "position_in_unique_constraint",
     ]
   ) { input in
-    input.visibleConstraints.filter { $0.kind != .check && $0.kind != .exclusion }.flatMap { listed -> [Row] in
+    input.visibleConstraints.filter { ![.check, .notNull, .exclusion].contains($0.kind) }.flatMap { listed -> [Row] in
       let (table, key) = (listed.table, listed.foreignKey)
       let target = key.flatMap { input.catalog.tables[$0.referencedTable] }.map(input.catalog.presented)
       let order =

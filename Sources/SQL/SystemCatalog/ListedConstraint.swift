@@ -23,8 +23,11 @@ package struct ListedConstraint {
   package var parent: UInt32?
 
   package var oid: UInt32 {
-    kind == .notNull ? NotNullConstraint.oid(at: columns[0], of: table.id) : table.partIDs[.constraint(name)] ?? 0
+    kind == .notNull && check == nil
+      ? NotNullConstraint.oid(at: columns[0], of: table.id) : table.partIDs[.constraint(name)] ?? 0
   }
+
+  private var check: CheckConstraint? { table.checks.first { $0.name == name } }
 
   var isTemporal: Bool { table.index(named: name)?.isTemporal == true }
 
@@ -41,13 +44,17 @@ package struct ListedConstraint {
       positions.filter(table.columns.indices.contains).map { Deparser.quoted(table.columns[$0].name) }
         .joined(separator: ", ")
     }
+    func keyColumns(_ positions: [Int], of table: TableDescriptor) -> String {
+      guard foreignKey?.hasPeriod == true else { return names(positions, of: table) }
+      return names(positions.dropLast(), of: table) + ", PERIOD " + names(positions.suffix(1), of: table)
+    }
+    let state = (isInheritable ? "" : " NO INHERIT") + (isValidated ? "" : isEnforced ? " NOT VALID" : " NOT ENFORCED")
     let key = names(columns, of: table) + (isTemporal ? " WITHOUT OVERLAPS" : "")
     switch kind {
     case .check:
       let condition = condition ?? ""
-      return "CHECK (\(isPretty ? condition.pretty : condition))" + (isInheritable ? "" : " NO INHERIT")
-        + (isValidated ? "" : " NOT VALID")
-    case .notNull: return "NOT NULL \(names(columns, of: table))"
+      return "CHECK (\(isPretty ? condition.pretty : condition))" + state
+    case .notNull: return "NOT NULL \(names(columns, of: table))" + state
     case .primaryKey:
       let includes = table.index(named: name)?.includes ?? table.primaryKey.includes
       return "PRIMARY KEY (\(key))"
@@ -65,15 +72,13 @@ package struct ListedConstraint {
       guard let key = foreignKey, let referenced = catalog.tables[key.referencedTable].map(catalog.columns(of:)) else {
         return ""
       }
-      var text = "FOREIGN KEY (\(names(key.columns, of: table))) REFERENCES "
-      text += "\(relation(key.referencedTable))(\(names(key.referencedColumns, of: referenced)))"
+      var text = "FOREIGN KEY (\(keyColumns(key.columns, of: table))) REFERENCES "
+      text += "\(relation(key.referencedTable))(\(keyColumns(key.referencedColumns, of: referenced)))"
       if key.isMatchFull { text += " MATCH FULL" }
       if key.onUpdate != .noAction { text += " ON UPDATE \(key.onUpdate.sql)" }
       if key.onDelete != .noAction { text += " ON DELETE \(key.onDelete.sql)" }
       if !key.columnsSetOnDelete.isEmpty { text += " (\(names(key.columnsSetOnDelete, of: table)))" }
-      text += key.deferral.shown
-      if !key.isValidated { text += " NOT VALID" }
-      return text
+      return text + key.deferral.shown + state
     }
   }
 }
@@ -105,6 +110,17 @@ extension CatalogSnapshot {
     }
   }
 
+  /// The parents from which a table has a check or a `NOT NULL`.
+  func parents(passing listed: ListedConstraint) -> [TableDescriptor] {
+    guard listed.kind == .notNull else { return parents(of: listed.table, passing: .check(listed.name)) }
+    return parents(of: listed.table).filter { parent in
+      guard let position = parent.position(ofColumnNamed: listed.table.columns[listed.columns[0]].name) else {
+        return false
+      }
+      return parent.notNullCheck(at: position)?.isInheritable ?? parent.columns[position].isNotNull
+    }
+  }
+
   /// All rows that `pg_constraint` has for a table or a partition.
   func listedConstraints(of object: TableDescriptor, in dialect: Dialect) -> [ListedConstraint] {
     listedConstraints(of: object) + listedNotNulls(of: object, in: dialect)
@@ -113,8 +129,9 @@ extension CatalogSnapshot {
   private func constraints(of table: TableDescriptor) -> [ListedConstraint] {
     var constraints = table.checks.map { check in
       ListedConstraint(
-        table: table, name: check.name, kind: .check, columns: check.expression.columnsUsed.sorted(),
-        condition: check.condition)
+        table: table, name: check.name, kind: check.isNotNull ? .notNull : .check,
+        columns: check.expression.columnsUsed.sorted(),
+        condition: check.isNotNull ? nil : check.condition)
     }
     guard table.isTable else { return constraints }
     for listed in listedIndexes(of: table) where listed.index?.isConstraint ?? true {
@@ -147,11 +164,10 @@ extension ConstraintDeferral {
 }
 
 extension ListedConstraint {
-  package var isValidated: Bool {
-    foreignKey?.isValidated ?? table.checks.first { $0.name == name }?.isValidated ?? true
-  }
+  package var isValidated: Bool { foreignKey?.isValidated ?? check?.isValidated ?? true }
+  var isEnforced: Bool { foreignKey?.isEnforced ?? check?.isEnforced ?? true }
   /// False for a check with `NO INHERIT`.
-  var isInheritable: Bool { table.checks.first { $0.name == name }?.isInheritable ?? true }
+  var isInheritable: Bool { check?.isInheritable ?? true }
   package var deferral: ConstraintDeferral { foreignKey?.deferral ?? table.index(named: name)?.deferral ?? .never }
 }
 

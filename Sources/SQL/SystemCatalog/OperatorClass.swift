@@ -84,6 +84,7 @@ package struct OperatorClass: Sendable {
       case _ where kind.element != nil && !kind.isVector: .anyArray
       case _ where kind.enumeration != nil: .anyEnum
       case _ where kind.rangeSubtype != nil: .anyRange
+      case _ where kind.rangeOfParts != nil && method == .gist: .anyMultirange
       case _ where kind.isObjectName: .oid
       default: kind
       }
@@ -99,7 +100,7 @@ package struct OperatorClass: Sendable {
     case (.gin, "tsvector_ops"), (.gist, "tsvector_ops"): .lexemes
     case (_, "gin_trgm_ops"), (_, "gist_trgm_ops"): .trigrams
     case (.gist, "range_ops"), (.spgist, "range_ops"), (.gist, "inet_ops"), (.spgist, "inet_ops"): .interval
-    case (_, "range_inclusion_ops"), (_, "inet_inclusion_ops"): .interval
+    case (.gist, "multirange_ops"), (_, "range_inclusion_ops"), (_, "inet_inclusion_ops"): .interval
     case (_, "gin_hstore_ops"), (_, "gist_hstore_ops"): .pairs
     case (_, "gist_ltree_ops"): .labels
     case (.gist, "tsquery_ops"): nil

@@ -108,7 +108,7 @@ enum RelationCatalog {
           own
             + rest(
               method: kind == "p" ? 0 : 2, type: type, file: object.fileNumber ?? 0, tablespace: object.tablespace,
-              hasIndex: object.hasUserKey || !object.indexes.isEmpty, checkCount: object.checks.count,
+              hasIndex: object.hasUserKey || !object.indexes.isEmpty, checkCount: object.checks.count { !$0.isNotNull },
               isView: object.isMaterializedView,
               hasForeignKeys: catalog.hasTriggers(object),
               rowCount: catalog.statistics(of: object)?.rowCount ?? -1,
@@ -133,7 +133,7 @@ enum RelationCatalog {
           own
             + rest(
               method: kind == "p" ? 0 : 2, type: type, file: kind == "p" ? 0 : oid, tablespace: object.tablespace,
-              hasIndex: shown.hasUserKey || !shown.indexes.isEmpty, checkCount: shown.checks.count,
+              hasIndex: shown.hasUserKey || !shown.indexes.isEmpty, checkCount: shown.checks.count { !$0.isNotNull },
               hasForeignKeys: catalog.hasTriggers(shown) || !catalog.referencing(table.id).isEmpty,
               rowCount: catalog.rowCount(ofPartition: object) ?? -1,
               partitionBound: partition.shownBound(key.map(\.expression.type)), hasPartitions: hasPartitions))
@@ -197,7 +197,8 @@ enum RelationCatalog {
         if case .identity(let always, _)? = column.defaultValue { identity = always ? "a" : "d" }
         if case .generated? = column.defaultValue { generated = column.isVirtual ? "v" : "s" }
         var made = row(
-          object.id.rawValue, column.name, column.type, place + 1, isNotNull: column.isNotNull,
+          object.id.rawValue, column.name, column.type, place + 1,
+          isNotNull: column.isNotNull || table.notNullCheck(at: place) != nil,
           collation: column.collation ?? input.catalog.collation(of: column.domain),
           [
             .bool(column.defaultValue?.isListed ?? false), .bool(column.missingValue != nil && !column.isHidden),

@@ -21,11 +21,18 @@ enum RoleCatalog {
     return (role, [.oid(object.id.rawValue), input.name(ofRole: object.id), end ?? .null] + flags.map { .bool($0) })
   }
 
+  /// Dialect 15 lacks `pg_maintain`, unless a membership names it.
+  private static func listed(_ input: Input) -> [TableDescriptor] {
+    let all = input.catalog.roleObjects
+    let isNamed = all.contains { $0.role?.roles(by: .membership).contains(.maintain) == true }
+    return all.filter { $0.id != .maintain || isNamed || input.facts.dialect >= .postgres18 }
+  }
+
   private static func roleView(_ name: String, showsPassword: Bool) -> VirtualTable {
     let columns = "name validuntil super createdb replication bypassrls inherit createrole canlogin connlimit password"
     let filled = ["oid"] + columns.split(separator: " ").map { "rol\($0)" } + (showsPassword ? [] : ["rolconfig"])
     return VirtualTable(name, filled) { input in
-      input.catalog.roleObjects.map { object in
+      listed(input).map { object in
         let (role, front) = row(object, input)
         let own: Row = [
           .bool(role.inherits), .bool(role.createsRoles), .bool(role.canLogin), .int4(role.connectionLimit),
@@ -66,7 +73,7 @@ enum RoleCatalog {
 
   private static let groups = VirtualTable("pg_group", ["groname", "grosysid", "grolist"]) { input in
     let all = memberships(input.catalog)
-    return input.catalog.roleObjects.filter { $0.role?.canLogin == false }.map { group in
+    return listed(input).filter { $0.role?.canLogin == false }.map { group in
       let members = all.filter { $1.role == group.id }.map { Datum.oid($0.member.rawValue) }
       return [.text(group.name), .oid(group.id.rawValue), .array(ArrayValue(members, of: .oid))]
     }
@@ -106,7 +113,7 @@ enum RoleCatalog {
   }
 
   private static let enabled = VirtualTable("enabled_roles", in: "information_schema", ["role_name"]) { input in
-    input.catalog.roleObjects.map(\.id).filter(input.rights.hasPrivileges).map { [input.name(ofRole: $0)] }
+    listed(input).map(\.id).filter(input.rights.hasPrivileges).map { [input.name(ofRole: $0)] }
   }
 
   private static let applicable = ["applicable_roles", "administrable_role_authorizations"].map { name in

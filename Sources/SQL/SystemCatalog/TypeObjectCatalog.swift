@@ -21,7 +21,7 @@ enum TypeObjectCatalog {
       "collcollate", "collctype", "colliculocale", "collversion",
     ]
   ) { input in
-    predefined
+    predefined + (input.facts.dialect >= .postgres18 ? PredefinedCollation.of18.map(row(ofPredefined:)) : [])
       + input.objects(.typeObject).compactMap { object in
         object.collation.map { own in
           let schema = RelationCatalog.schemaOID(object.schema, in: input.catalog)
@@ -30,8 +30,10 @@ enum TypeObjectCatalog {
       }
   }
 
-  private static let predefined: [Row] = (PredefinedCollation.byteOrders + PredefinedCollation.ofLanguages).map {
-    collation in
+  private static let predefined: [Row] = (PredefinedCollation.byteOrders + PredefinedCollation.ofLanguages).map(
+    row(ofPredefined:))
+
+  private static func row(ofPredefined collation: PredefinedCollation) -> Row {
     let front: Row = [.collation(collation.oid), .text(collation.name), .oid(11), .owner]
     if collation.oid == PredefinedCollation.defaultOID {
       return front + [.text("d"), .bool(true), .int4(-1), .null, .null, .null, .null]
@@ -173,8 +175,9 @@ enum TypeObjectCatalog {
 
 extension PredefinedCollation {
   package var descriptor: CollationDescriptor {
-    guard name.hasSuffix("-x-icu") else {
-      return CollationDescriptor(definition, provider: .libc, localeName: name == "ucs_basic" ? "C" : name)
+    guard isOfICU else {
+      let locale = ["ucs_basic": "C", "pg_c_utf8": "C.UTF-8"][name] ?? name
+      return CollationDescriptor(definition, provider: .libc, localeName: locale)
     }
     return CollationDescriptor(definition, provider: .icu, localeName: locale ?? "")
   }

@@ -7,31 +7,8 @@ enum ImportAdvice {
 
   /// By a pattern in the statement. Apus's own error would name a token, or only the first of several.
   private static let features = [
-    ("WITHOUT OVERLAPS", "Apus has no keys WITHOUT OVERLAPS. Use EXCLUDE USING gist (… WITH =, … WITH &&)."),
-    (", PERIOD ", "Apus has no foreign keys with a PERIOD. Check the period in a trigger."),
-    (" NOT ENFORCED", "Apus has no NOT ENFORCED constraints. Drop the constraint, or enforce it."),
-    (
-      #"NOT NULL \S+ NOT VALID"#,
-      "Apus has no NOT NULL that is NOT VALID. Validate it, or use CHECK (… IS NOT NULL) NOT VALID."
-    ),
-    (#"NOT NULL (\S+ )?NO INHERIT"#, "Apus has no NOT NULL with NO INHERIT. Use a plain NOT NULL."),
     (#"^CREATE TABLE \S+ OF "#, "Apus has no typed tables. Run ALTER TABLE … NOT OF."),
-    (
-      "pg_c_utf8|provider = builtin",
-      "Apus has no collations of the provider builtin, such as pg_c_utf8. Use COLLATE \"C.utf8\"."
-    ),
-    (
-      #"pg_unicode_fast|COLLATE \S*unicode"#,
-      "Apus lacks the collations unicode and pg_unicode_fast. Use COLLATE \"und-x-icu\"."
-    ),
-    (
-      #"JSON_(TABLE|QUERY|VALUE|EXISTS)\("#,
-      "Apus lacks JSON_TABLE, JSON_QUERY, JSON_VALUE and JSON_EXISTS. Use jsonb_path_query and its kin."
-    ),
-    (
-      #"JSON(_OBJECT|_ARRAY|_SCALAR|_SERIALIZE)?(AGG)?\(| IS (NOT )?JSON"#,
-      "Apus lacks the SQL/JSON constructors and IS JSON. Use jsonb_build_object, jsonb_agg and casts."
-    ),
+    ("(?i)pg_unicode_fast", "Apus lacks the collation pg_unicode_fast. Use COLLATE pg_c_utf8 or COLLATE unicode."),
   ]
 
   /// By a pattern in the error.
@@ -39,7 +16,9 @@ enum ImportAdvice {
     (#"function \S+.* (does not exist|is not supported)"#, "Use a function of PostgreSQL 15, or one of your own."),
     (#"type \S+.* (does not exist|is not supported)"#, "Use another type, such as text or jsonb."),
     ("language", "Write it in SQL or PL/pgSQL."), ("collation", "Use a collation of ICU without rules, or \"C\"."),
-    ("syntax error", "Apus has the SQL of PostgreSQL 15. Write it as that release would take it."),
+    (
+      "syntax error", "The SQL of PostgreSQL 16 to 18 needs a database of dialect 18. A new database gets that dialect."
+    ),
   ]
 
   /// By `pg_dump`'s word for the object.

@@ -59,6 +59,7 @@ extension Sample {
       "table that sets some columns of a key": withColumnsSetOnDelete, "table with an enabled key": withEnabledKey,
       "table with storages of partitions": withPartitionStorages, "regional table": regional,
       "partition of a regional table": object(.partition(region)), "table with parents": child,
+      "table with lenient constraints": lenient, "role with options of memberships": creatorOfRoles,
       "text search configuration": auxiliary(.configuration([.word: [TableID(16_501), TableID(3765)]])),
       "text search dictionary": auxiliary(.dictionary(dictionary, options: [("language", "english")])),
       "operator": auxiliary(.operator(plus)), "cast": auxiliary(.cast(cast)), "range type": object(.range(range)),
@@ -177,6 +178,34 @@ extension Sample {
     table.checks[0].isInherited = true
     table.checks[1].isInheritable = false
     return table
+  }
+
+  private static var lenient: TableDescriptor {
+    var table = Example.table([.int4, .int8])
+    table.checks = ["not enforced", "not null"].map {
+      CheckConstraint(name: $0, expression: Example.condition, sql: "CHECK (true)", isValidated: false)
+    }
+    table.checks[0].isEnforced = false
+    table.checks[1].isNotNull = true
+    table.foreignKeys = ["not enforced key", "period"].map {
+      ForeignKey(
+        name: $0, columns: [0, 1], referencedTable: TableID(16_400), referencedColumns: [1, 2],
+        referencedIndex: TableID(16_401), isValidated: false)
+    }
+    table.foreignKeys[0].isEnforced = false
+    table.foreignKeys[1].hasPeriod = true
+    return table
+  }
+
+  private static var creatorOfRoles: TableDescriptor {
+    var role = RoleDescriptor()
+    role.createsRoles = true
+    role.managesOnlyOwnRoles = true
+    role.memberships = [16_400, 16_401].map { .init(role: RoleID($0), grantor: .superuser, isAdmin: true) }
+    role.memberships[0].inherits = false
+    role.memberships[0].maySet = false
+    role.memberships[1].inherits = true
+    return TableDescriptor(.role(role), id: RoleID(16_402), name: "creator")
   }
 
   private static var regional: TableDescriptor {

@@ -90,8 +90,9 @@ import Values
     let shop = try await Cluster().database(with: "")
     _ = await shop.transcript("CREATE TABLE t (n int); CREATE ROLE a; CREATE ROLE b")
     #expect(await shop.transcript("GRANT a TO b WITH ADMIN OPTION, INHERIT TRUE") == "GRANT ROLE")
-    #expect(await shop.transcript("GRANT a TO b WITH INHERIT FALSE").hasPrefix("ERROR: 0A000"))
-    #expect(await shop.transcript("GRANT a TO b WITH SET FALSE").hasPrefix("ERROR: 0A000"))
+    // This cluster has an earlier version, whose nodes would not know these options.
+    #expect(await shop.transcript("GRANT a TO b WITH INHERIT FALSE").hasPrefix("ERROR: 55000"))
+    #expect(await shop.transcript("GRANT a TO b WITH SET FALSE").hasPrefix("ERROR: 55000"))
     #expect(await shop.transcript("GRANT MAINTAIN ON t TO a") == "GRANT")
     let question = "SELECT has_table_privilege('b', 't', 'MAINTAIN')::text AS w"
     #expect(await shop.transcript(question) == "w:text\ntrue\nSELECT 1")

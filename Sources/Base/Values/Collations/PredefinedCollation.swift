@@ -10,6 +10,7 @@ package struct PredefinedCollation: Sendable {
   package static let defaultOID: UInt32 = 100
   package static let byteOrderOID: UInt32 = 950
   package static let unicodeBytesOID: UInt32 = 12_341
+  package static let builtInUnicodeOID: UInt32 = 811
 
   package init(oid: UInt32, name: String, locale: String?) { (self.oid, self.name, self.locale) = (oid, name, locale) }
 
@@ -17,6 +18,11 @@ package struct PredefinedCollation: Sendable {
     Self(oid: defaultOID, name: "default", locale: nil), Self(oid: byteOrderOID, name: "C", locale: nil),
     Self(oid: 951, name: "POSIX", locale: nil), Self(oid: 12_340, name: "ucs_basic", locale: nil),
     Self(oid: unicodeBytesOID, name: "C.utf8", locale: nil),
+  ]
+
+  /// Only dialect 18 has these names. The first is `C.utf8` and the second `und-x-icu`, under other ids.
+  package static let of18 = [
+    Self(oid: builtInUnicodeOID, name: "pg_c_utf8", locale: nil), Self(oid: 963, name: "unicode", locale: "und"),
   ]
 
   /// `de-AT-x-icu` for each locale of ICU. Those of a language and a country also have the C library's names, `de_AT` and
@@ -34,14 +40,18 @@ package struct PredefinedCollation: Sendable {
     return 1 << 28 | hash >> 4
   }
 
-  package static func named(_ name: String) -> PredefinedCollation? {
+  package static func named(_ name: String, in dialect: Dialect = .postgres15) -> PredefinedCollation? {
     let name = name.hasSuffix(".UTF-8") ? name.dropLast(6) + ".utf8" : name
+    if dialect >= .postgres18, let later = of18.first(where: { $0.name == name }) { return later }
     return byteOrders.first { $0.name == name } ?? ofLanguages.first { $0.name == name }
   }
 
   package static func with(oid: UInt32) -> PredefinedCollation? {
-    (oid >> 28 == 1 ? ofLanguages : byteOrders).first { $0.oid == oid }
+    (oid >> 28 == 1 ? ofLanguages : byteOrders).first { $0.oid == oid } ?? of18.first { $0.oid == oid }
   }
+
+  /// Whether ICU provides it, and not the C library.
+  package var isOfICU: Bool { name.hasSuffix("-x-icu") || name == "unicode" }
 
   private static let versions = Mutex<[String: String]>([:])
 

@@ -273,6 +273,7 @@ extension Cast {
       return .time(value.time)
     case (.time(let value), .interval): return .interval(Interval(months: 0, days: 0, microseconds: value))
     case (.interval(let value), .time):
+      guard value.isFinite else { throw SQLError(.datetimeFieldOverflow, "cannot convert infinite interval to time") }
       let day = DateTime.microsecondsPerDay
       let rest = value.microseconds % day
       return .time(rest < 0 ? rest + day : rest)

@@ -74,6 +74,9 @@ package struct Series: Sendable {
   ) throws(SQLError) {
     let sign = Datum.compare(step, zero)
     if sign == 0 { throw SQLError(.invalidParameterValue, "step size cannot equal zero") }
+    if case .interval(let length) = step, !length.isFinite {
+      throw SQLError(.invalidParameterValue, "step size cannot be infinite")
+    }
     isDescending = sign < 0
     upcoming = start
     self.stop = stop

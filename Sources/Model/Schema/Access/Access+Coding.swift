@@ -18,17 +18,17 @@ extension ByteWriter {
     switch shared {
     case .role(let role):
       write(UInt8(1))
-      for flag in [
-        role.isSuperuser, role.inherits, role.createsRoles, role.createsDatabases, role.canLogin, role.replicates,
-        role.bypassesRowSecurity,
-      ] { write(flag) }
+      write(role.isSuperuser)
+      write(role.inherits)
+      write(UInt8(role.createsRoles ? role.managesOnlyOwnRoles ? 2 : 1 : 0))
+      for flag in [role.createsDatabases, role.canLogin, role.replicates, role.bypassesRowSecurity] { write(flag) }
       writeSigned(Int64(role.connectionLimit))
       writeOptional(role.passwordVerifier) { $0.write($1) }
       writeOptional(role.validUntilMicroseconds) { $0.writeSigned($1) }
       writeArray(role.memberships) { writer, membership in
         writer.writeID(membership.role)
         writer.writeID(membership.grantor)
-        writer.write(membership.isAdmin)
+        writer.write(membership.storedOptions)
       }
       write(role.settings)
     case .database(let database):
@@ -92,15 +92,20 @@ extension ByteReader {
     switch try readByte() {
     case 1:
       var role = RoleDescriptor()
-      (role.isSuperuser, role.inherits, role.createsRoles) = (try readBool(), try readBool(), try readBool())
+      role.isSuperuser = try readBool()
+      role.inherits = try readBool()
+      let reach = try readByte()
+      guard reach <= 2 else { throw .malformed(what: "CREATEROLE") }
+      role.createsRoles = reach > 0
+      role.managesOnlyOwnRoles = reach == 2
       (role.createsDatabases, role.canLogin, role.replicates) = (try readBool(), try readBool(), try readBool())
       role.bypassesRowSecurity = try readBool()
       role.connectionLimit = try readLimit()
       role.passwordVerifier = try readOptional { reader throws(CodingError) in try reader.readString() }
       role.validUntilMicroseconds = try readOptional { reader throws(CodingError) in try reader.readSigned() }
       role.memberships = try readArray { reader throws(CodingError) in
-        RoleDescriptor.Membership(
-          role: try reader.readTableID(), grantor: try reader.readTableID(), isAdmin: try reader.readBool())
+        try RoleDescriptor.Membership(
+          role: try reader.readTableID(), grantor: try reader.readTableID(), storedOptions: try reader.readByte())
       }
       role.settings = try readSettings()
       return .role(role)
@@ -149,5 +154,20 @@ extension ByteReader {
     try readArray { reader throws(CodingError) in
       StoredSetting(role: try reader.readTableID(), name: try reader.readString(), value: try reader.readString())
     }
+  }
+}
+
+extension RoleDescriptor.Membership {
+  /// Bits: 1 for `ADMIN`, 2 for `INHERIT TRUE`, 4 for `INHERIT FALSE`, 8 for `SET FALSE`.
+  fileprivate var storedOptions: UInt8 {
+    let inheritance: UInt8 = inherits.map { $0 ? 2 : 4 } ?? 0
+    return (isAdmin ? 1 : 0) | inheritance | (maySet ? 0 : 8)
+  }
+
+  fileprivate init(role: RoleID, grantor: RoleID, storedOptions options: UInt8) throws(CodingError) {
+    guard options < 16, options & 6 != 6 else { throw .malformed(what: "membership") }
+    self.init(role: role, grantor: grantor, isAdmin: options & 1 != 0)
+    inherits = options & 6 == 0 ? nil : options & 2 != 0
+    maySet = options & 8 == 0
   }
 }

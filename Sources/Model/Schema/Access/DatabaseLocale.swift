@@ -52,7 +52,10 @@ package struct DatabaseLocale: Hashable, Sendable {
       if types.contains(where: { $0.kind == .name && !$0.kind.hasCollation }) { return .ascii }
       return isOfICU ? .icu : knowsOnlyASCII ? .ascii : .unicode
     }
-    if own.isByteOrder { return own.oid == PredefinedCollation.unicodeBytesOID ? .unicode : .ascii }
-    return PredefinedCollation.with(oid: own.oid)?.name.hasSuffix("-x-icu") == false ? .unicode : .icu
+    if own.isByteOrder {
+      return [PredefinedCollation.unicodeBytesOID, PredefinedCollation.builtInUnicodeOID].contains(own.oid)
+        ? .unicode : .ascii
+    }
+    return PredefinedCollation.with(oid: own.oid)?.isOfICU == false ? .unicode : .icu
   }
 }

@@ -37,17 +37,19 @@ package struct Rights: Sendable {
     init(of role: RoleID, in catalog: CatalogSnapshot, _ database: String) {
       self.database = database
       isSuperuser = catalog.tables[role]?.role?.isSuperuser == true
-      inherited = isSuperuser ? [] : Rights.roles(of: role, in: catalog, database, inheritedOnly: true)
+      inherited = isSuperuser ? [] : Rights.roles(of: role, in: catalog, database, by: .privileges)
     }
   }
 
   /// The database's owner is the one member of `pg_database_owner`.
-  private static func roles(of role: RoleID, in catalog: CatalogSnapshot, _ database: String, inheritedOnly: Bool)
+  private static func roles(
+    of role: RoleID, in catalog: CatalogSnapshot, _ database: String, by use: RoleDescriptor.Use
+  )
     -> [RoleID]
   {
-    let found = catalog.roles(of: role, inheritedOnly: inheritedOnly)
+    let found = catalog.roles(of: role, by: use)
     let owner = catalog.owner(ofDatabase: database)
-    let isOwner = found.contains(owner) && (!inheritedOnly || catalog.roleObject(owner)?.role?.inherits == true)
+    let isOwner = found.contains(owner) && (use != .privileges || catalog.roleObject(owner)?.role?.inherits == true)
     return isOwner ? found + [.databaseOwner] : found
   }
 
@@ -61,17 +63,27 @@ package struct Rights: Sendable {
   package var replicates: Bool { isSuperuser || attributes.replicates }
   package var managesRoles: Bool { isSuperuser || attributes.createsRoles }
 
+  /// Whether it may change or drop a role that is no superuser.
+  package func manages(_ other: RoleID) -> Bool {
+    managesRoles && (!attributes.managesOnlyOwnRoles || isAdmin(of: other))
+  }
+
   // MARK: Roles
 
   package func hasPrivileges(of other: RoleID) -> Bool { isSuperuser || inherited.contains(other) }
 
   package func isMember(of other: RoleID) -> Bool {
-    isSuperuser || Self.roles(of: role, in: catalog, database, inheritedOnly: false).contains(other)
+    isSuperuser || Self.roles(of: role, in: catalog, database, by: .membership).contains(other)
+  }
+
+  /// Whether it may `SET ROLE` to another role, or give it an object.
+  package func maySet(role other: RoleID) -> Bool {
+    isSuperuser || Self.roles(of: role, in: catalog, database, by: .setRole).contains(other)
   }
 
   package func isAdmin(of other: RoleID) -> Bool {
     isSuperuser
-      || catalog.roles(of: role, inheritedOnly: false).contains { member in
+      || catalog.roles(of: role, by: .membership).contains { member in
         catalog.roleObject(member)?.role?.memberships.contains { $0.role == other && $0.isAdmin } ?? false
       }
   }
@@ -94,7 +106,7 @@ package struct Rights: Sendable {
       if reads { held.insert(.select) }
       if writes { held.formUnion([.insert, .update, .delete]) }
     }
-    if owns(object) { held.insert(.maintain) }
+    if owns(object) || inherited.contains(.maintain) { held.insert(.maintain) }
     return held.intersection(all)
   }
 

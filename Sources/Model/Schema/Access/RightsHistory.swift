@@ -9,6 +9,7 @@ package struct RightsHistory: Sendable {
     var grants: [Grant] = []
     var columns: [UInt16: [Grant]] = [:]
     var roles: Set<RoleID> = []
+    var inheritedRoles: Set<RoleID> = []
     var isSuperuser = false
     var inherits = false
     var bypassesRowSecurity = false
@@ -20,7 +21,8 @@ package struct RightsHistory: Sendable {
         (grants, columns) = (object.grants, object.access.columns)
         return
       }
-      roles = Set(role.memberships.map(\.role))
+      roles = Set(role.roles(by: .membership))
+      inheritedRoles = Set(role.roles(by: .privileges))
       (isSuperuser, inherits, bypassesRowSecurity) = (role.isSuperuser, role.inherits, role.bypassesRowSecurity)
     }
   }
@@ -56,6 +58,9 @@ package struct RightsHistory: Sendable {
       var then = version.allowance ?? Allowance()
       if var role = object.role {
         role.memberships.removeAll { !then.roles.contains($0.role) }
+        for (place, membership) in role.memberships.enumerated() where !then.inheritedRoles.contains(membership.role) {
+          role.memberships[place].inherits = false
+        }
         role.isSuperuser = role.isSuperuser && then.isSuperuser
         role.inherits = role.inherits && then.inherits
         role.bypassesRowSecurity = role.bypassesRowSecurity && then.bypassesRowSecurity

@@ -17,6 +17,7 @@ extension RoleID {
   package static var databaseOwner: RoleID { RoleID(6171) }
   package static var readAllData: RoleID { RoleID(6181) }
   package static var writeAllData: RoleID { RoleID(6182) }
+  package static var maintain: RoleID { RoleID(6337) }
 }
 
 /// An object that all databases see. It is a descriptor like any other, so transactions can change it.
@@ -47,6 +48,10 @@ package struct RoleDescriptor: Sendable {
     package var role: RoleID
     package var grantor: RoleID
     package var isAdmin: Bool
+    /// Nil where the member's own `INHERIT` decides.
+    package var inherits: Bool?
+    /// Whether it allows `SET ROLE`.
+    package var maySet = true
 
     package init(role: RoleID, grantor: RoleID, isAdmin: Bool) {
       self.role = role
@@ -58,6 +63,8 @@ package struct RoleDescriptor: Sendable {
   package var isSuperuser = false
   package var inherits = true
   package var createsRoles = false
+  /// Whether its `CREATEROLE` is that of PostgreSQL 16, which reaches only the roles that it is an admin of. It holds in all databases.
+  package var managesOnlyOwnRoles = false
   package var createsDatabases = false
   package var canLogin = false
   package var replicates = false
@@ -68,11 +75,19 @@ package struct RoleDescriptor: Sendable {
   package var passwordVerifier: String?
   /// Of the password, since the Unix epoch. `.max` and `.min` are the infinities.
   package var validUntilMicroseconds: Int64?
-  /// The roles that it is a direct member of.
+  /// The roles that it is a direct member of. It may have a role once from each grantor.
   package var memberships: [Membership] = []
   package var settings: [StoredSetting] = []
 
   package init() {}
+
+  /// What a membership has to allow.
+  package enum Use { case membership, privileges, setRole }
+
+  /// Those that it is a direct member of.
+  package func roles(by use: Use) -> [RoleID] {
+    memberships.filter { use == .membership || (use == .setRole ? $0.maySet : $0.inherits ?? inherits) }.map(\.role)
+  }
 
   package static let superuserName = "apus"
 }
@@ -161,6 +176,7 @@ extension TableDescriptor {
       (.readAllSettings, "pg_read_all_settings"), (.readAllStats, "pg_read_all_stats"),
       (.statScanTables, "pg_stat_scan_tables"), (.signalBackend, "pg_signal_backend"),
       (.databaseOwner, "pg_database_owner"), (.readAllData, "pg_read_all_data"), (.writeAllData, "pg_write_all_data"),
+      (.maintain, "pg_maintain"),
     ]
     return [
       TableDescriptor(.role(superuser), id: .superuser, name: RoleDescriptor.superuserName),
@@ -206,14 +222,14 @@ extension CatalogSnapshot {
   }
 
   /// A role and all that it is a member of, directly or through others.
-  /// - Parameter inheritedOnly: whether to stop at roles with NOINHERIT.
-  package func roles(of member: RoleID, inheritedOnly: Bool) -> [RoleID] {
+  package func roles(of member: RoleID, by use: RoleDescriptor.Use) -> [RoleID] {
     guard roleObject(member) != nil else { return [] }
     var (found, next) = ([member], 0)
     while next < found.count {
       defer { next += 1 }
-      guard let role = roleObject(found[next])?.role, role.inherits || !inheritedOnly else { continue }
-      for id in role.memberships.map(\.role) where !found.contains(id) && roleObject(id) != nil { found.append(id) }
+      for id in roleObject(found[next])?.role?.roles(by: use) ?? [] where !found.contains(id) && roleObject(id) != nil {
+        found.append(id)
+      }
     }
     return found
   }
@@ -221,13 +237,13 @@ extension CatalogSnapshot {
   /// Plain membership: being a superuser does not count.
   package func isMember(_ user: String, of role: String) -> Bool {
     guard let user = roleObject(named: user), let role = roleObject(named: role) else { return false }
-    return roles(of: user.id, inheritedOnly: false).contains(role.id)
+    return roles(of: user.id, by: .membership).contains(role.id)
   }
 
   /// Whether a user is a superuser, or inherits the privileges of a role.
   package func hasPrivileges(_ user: String, of role: String) -> Bool {
     guard let user = roleObject(named: user), let role = roleObject(named: role) else { return false }
-    return user.role?.isSuperuser == true || roles(of: user.id, inheritedOnly: true).contains(role.id)
+    return user.role?.isSuperuser == true || roles(of: user.id, by: .privileges).contains(role.id)
   }
 
   /// The default privileges in a database, without those for schemas that were dropped.

@@ -4,7 +4,7 @@ import Values
 extension IndexDescriptor {
   package func conflictGroup(of values: Row) throws(SQLError) -> IndexTerm {
     var bytes: IndexTerm = []
-    for (place, key) in (method?.keys ?? []).enumerated() where key.exclusionOperator == "=" {
+    for (place, key) in zip(leadingKeyCount..., method?.keys ?? []) where key.exclusionOperator == "=" {
       bytes += try TermKind.ordered(values[place], as: keys[place].expression.type)
     }
     return IndexTerm(bigEndian: FNV.hash(bytes))
@@ -18,7 +18,8 @@ extension IndexDescriptor {
   /// Nil where a key is NULL.
   func conflictTerm(of values: Row) throws(SQLError) -> IndexTerm? {
     if values.contains(where: \.isNull) { return nil }
-    return [0xfe] + (try conflictGroup(of: values)) + (narrowingKey.flatMap { IntervalTerms(values[$0])?.term } ?? [])
+    return [0xfe] + (try conflictGroup(of: values))
+      + (narrowingKey.flatMap { IntervalTerms(values[leadingKeyCount + $0])?.term } ?? [])
   }
 
   /// Where parts that must all hold name one group and some intervals, the group's own terms take the place of these parts.
@@ -48,6 +49,6 @@ extension IndexDescriptor {
   package func termsConflicting(with values: Row) throws(SQLError) -> [TermRange] {
     let group = [0xfe] + (try conflictGroup(of: values))
     guard let narrowingKey else { return [TermRange(first: group, last: group)] }
-    return IntervalTerms(values[narrowingKey])?.meeting.map { $0.prefixed(by: group) } ?? []
+    return IntervalTerms(values[leadingKeyCount + narrowingKey])?.meeting.map { $0.prefixed(by: group) } ?? []
   }
 }

@@ -1,6 +1,6 @@
 import Values
 
-/// A range or a network, mapped in order to 64-bit numbers.
+/// A range, the span of a multirange, or a network, mapped in order to 64-bit numbers.
 ///
 /// Its one term is its class of length and its start. An interval that meets `[a, b]` and is shorter than `n` starts between `a - n` and
 /// `b`, so a look-up reads one short range of terms for each class.
@@ -13,6 +13,15 @@ struct IntervalTerms {
 
   /// Nil for an empty range. A single value is an interval, too.
   init?(_ value: Datum) {
+    if case .record = value {
+      guard let span = try? Multirange(value).span() else { return nil }
+      self.init(plain: .range(span))
+      return
+    }
+    self.init(plain: value)
+  }
+
+  private init?(plain value: Datum) {
     if case .range(let range) = value {
       if range.isEmpty { return nil }
       (low, high) = (

@@ -81,8 +81,6 @@ package enum TermKind: UInt8, Sendable {
     case (.json, _), (.jsonPaths, _), (.pairs, _): return try JSONTerms.query(name, value, withKeys: self == .json)
     case (.lexemes, .bytes(let held)): return Self.query(try TextQuery(held: held))
     case (.trigrams, .text(let text)): return Self.query(name, text, settings)
-    case (.interval, .record):
-      return IntervalTerms.query(name, try Multirange(value).span().flatMap { IntervalTerms(.range($0)) })
     case (.interval, _): return IntervalTerms.query(name, IntervalTerms(value))
     default: return .all
     }

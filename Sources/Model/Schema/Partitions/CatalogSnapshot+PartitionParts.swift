@@ -20,6 +20,7 @@ struct PartSource {
   var scope: PartitionScope?
   /// What PostgreSQL names the index of a partition after.
   var columns: [String] = []
+  var isExclusion = false
 }
 
 extension TableDescriptor {
@@ -34,7 +35,8 @@ extension TableDescriptor {
       return PartSource(
         id: index.relation == TableID(0) ? id(of: .primaryKeyIndex) : index.relation, name: index.name,
         role: index.role, scope: scope(of: index),
-        columns: index.isPrimaryKey ? [] : keys + index.includes.map { columns[$0].name })
+        columns: index.isPrimaryKey ? [] : keys + index.includes.map { columns[$0].name },
+        isExclusion: index.isExclusion && !index.isTemporal)
     }
     for check in checks where check.notNullPosition == nil {
       all.append(
@@ -98,7 +100,7 @@ extension CatalogSnapshot {
             if above.part.state == .missing { part.state = .missing }
           }
           if source.role.isIndex {
-            part.name = Self.indexName(of: object.name, source.columns, part.role) { name in
+            part.name = Self.indexName(of: object.name, source, part.role) { name in
               taken.contains(name) || relation(schema: object.schema, name: name) != nil
             }
             taken.insert(part.name)
@@ -116,13 +118,13 @@ extension CatalogSnapshot {
 
   /// As PostgreSQL chooses it: the longer of table and columns is shortened, and a number makes it unique.
   private static func indexName(
-    of table: String, _ columns: [String], _ role: PartitionPart.Role, isTaken: (String) -> Bool
+    of table: String, _ source: PartSource, _ role: PartitionPart.Role, isTaken: (String) -> Bool
   ) -> String {
-    let suffix = role == .primaryKey ? "pkey" : role == .unique ? "key" : "idx"
+    let suffix = role == .primaryKey ? "pkey" : source.isExclusion ? "excl" : role == .unique ? "key" : "idx"
     var number = 0
     while true {
       let end = "_\(suffix)\(number == 0 ? "" : String(number))"
-      var (front, middle) = (table, role == .primaryKey ? "" : "_" + columns.joined(separator: "_"))
+      var (front, middle) = (table, role == .primaryKey ? "" : "_" + source.columns.joined(separator: "_"))
       while front.utf8.count + middle.utf8.count + end.utf8.count > 63 {
         if front.utf8.count >= middle.utf8.count {
           front.unicodeScalars.removeLast()

@@ -71,7 +71,7 @@ extension TableDescriptor {
   /// The foreign key that its rule names.
   package var parentKey: ForeignKey? {
     guard case .parent(let positions)? = regionalRule?.source else { return nil }
-    return foreignKeys.first { $0.referencedTable != id && $0.columns.sorted() == positions.sorted() }
+    return foreignKeys.first { $0.isEnforced && $0.referencedTable != id && $0.columns.sorted() == positions.sorted() }
   }
 
   /// Whether equal values of an index have the same values in the columns of the table's rule.

@@ -136,7 +136,8 @@ extension TableDescriptor {
   }
 
   package var hasRoutineChecks: Bool {
-    checks.contains { $0.expression.conditionForSession != nil } || columns.contains { $0.domain?.needsSession == true }
+    checks.contains { $0.isEnforced && $0.expression.conditionForSession != nil }
+      || columns.contains { $0.domain?.needsSession == true }
   }
 
   package var hasRoutineDefaults: Bool {

@@ -22,7 +22,8 @@ extension BindingContext {
   /// - Throws: 42704 where there is none of this name.
   package func collation(named names: [String], at location: Int?) throws(SQLError) -> Collation.Definition {
     if names.dropLast().last ?? "pg_catalog" == "pg_catalog",
-      let predefined = PredefinedCollation.named(names.last ?? ""), !hidesPredefinedCollation(named: names)
+      let predefined = PredefinedCollation.named(names.last ?? "", in: isStored ? .postgres18 : dialect),
+      !hidesPredefinedCollation(named: names)
     {
       if predefined.oid == PredefinedCollation.defaultOID { return facts.locale.collation }
       if predefined.locale != nil { try catalog.requireUpgrade(for: "collations of ICU") }

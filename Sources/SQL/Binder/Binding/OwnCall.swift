@@ -58,10 +58,10 @@ package struct OwnCall {
       .syntaxError, "a column definition list is required for functions returning \"record\"", at: location)
   }
 
-  /// Whether only the function's declaration makes its value immutable.
+  /// Whether only the function's declaration makes its value immutable. An argument may rest on such a declaration, too.
   func needsPromise(_ value: Expression) -> Bool {
     function.volatility == .immutable && !value.type.holdsRows && value.volatility == .stable
-      && arguments.allSatisfy { $0.volatility == .immutable }
+      && arguments.allSatisfy { $0.fixing(.standard)?.volatility == .immutable }
   }
 
   /// The condition under which a strict function runs.

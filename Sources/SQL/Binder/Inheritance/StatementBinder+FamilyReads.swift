@@ -40,6 +40,7 @@ extension Scope {
   func withTableOID(of parent: TableDescriptor) -> Scope {
     var column = ScopeColumn(name: "tableoid", type: .oid, isHidden: true, tableOID: parent.id.rawValue)
     column.targetOf = columns.first?.targetOf
+    column.isForbidden = columns.contains(where: \.isForbidden)
     var scope = self
     scope.columns.append(column)
     scope.parent = parent.id

@@ -53,7 +53,9 @@ extension BindingContext {
     guard let found else {
       throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(table)\" does not exist")
     }
-    return found
+    guard syntax.isArray, found.type.kind.element == nil else { return found }
+    guard let array = found.type.kind.array else { throw .unsupported("an array of \(TypeCatalog.format(found.type))") }
+    return (SQLType(array, found.type.modifier), found.declared.map { DeclaredType($0.id, isArray: true) })
   }
 }
 

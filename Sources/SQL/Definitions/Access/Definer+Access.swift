@@ -21,7 +21,8 @@ extension Definer {
     case .alterRole(let role, let options): try await store([try await altered(role, options)], by: command)
     case .renameRole(let name, let new): try await store([try renamed(role: name, to: new)], by: command)
     case .dropRoles(let roles, let ifExists): try await dropRoles(roles, ifExists: ifExists)
-    case .membership(let change, _): try await store(try await members(after: change), by: command)
+    case .membership(let change, _):
+      try await store(try await MembershipChange(change, by: self).members(), by: command)
     case .setting(let role, let database, let setting):
       let holder = try holder(of: setting, role: role, database: database)
       if let database { try await DialectChange(of: database, by: self).check(holder) }
@@ -91,7 +92,8 @@ extension Definer {
   }
 
   func requireMembership(of role: TableDescriptor) throws(SQLError) {
-    guard rights.isMember(of: role.id) else { throw .denied("must be member of role \"\(role.name)\"") }
+    guard !rights.maySet(role: role.id) else { return }
+    throw .denied("must be \(facts.dialect < .postgres18 ? "member of role" : "able to SET ROLE") \"\(role.name)\"")
   }
 
   func database(named name: String) throws(SQLError) -> TableDescriptor {

@@ -172,7 +172,7 @@ extension Definer {
     var all = catalog.defaultGrants(of: database)
     for syntax in creators.isEmpty ? [.current] : creators {
       let creator = try role(syntax)
-      try requireMembership(of: creator)
+      if !rights.hasPrivileges(of: creator.id) { try requireMembership(of: creator) }
       let edit = GrantEdit(change: change, grantees: grantees, grantor: creator.id, owner: creator.id, rights: rights)
       for schema in schemas.isEmpty ? [nil] : schemas {
         let standard = schema == nil ? change.objects.standardGrants(owner: creator.id) : []

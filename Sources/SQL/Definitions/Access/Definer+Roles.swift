@@ -7,20 +7,47 @@ import SessionState
 import Syntax
 import Values
 
-/// `CREATE ROLE`, `ALTER ROLE`, `DROP ROLE` and membership, by the rules of PostgreSQL 15.
+/// `CREATE ROLE`, `ALTER ROLE`, `DROP ROLE`, and the settings of roles.
 extension Definer {
   func createRole(_ name: String, _ options: [OptionSyntax], memberships: [MembershipSyntax]) async throws(SQLError) {
     var role = RoleDescriptor()
     try await apply(options, to: &role)
     if role.isSuperuser { try rights.requireSuperuser(to: "create superusers") }
-    if role.replicates { try rights.requireSuperuser(to: "create replication users") }
-    if role.bypassesRowSecurity { try rights.requireSuperuser(to: "create bypassrls users") }
+    if hasLaterRules {
+      try requireOwnAttributes(among: options.filter { $0.value == .text("true") }, to: "create")
+    } else {
+      if role.replicates { try rights.requireSuperuser(to: "create replication users") }
+      if role.bypassesRowSecurity { try rights.requireSuperuser(to: "create bypassrls users") }
+    }
     guard rights.managesRoles else { throw .denied("permission denied to create role") }
     try Self.requireUnreserved(name)
     try requireFree(role: name)
-    let changes = try schemaChanges("CREATE ROLE", isOneStep: memberships.isEmpty)
+    let changes = try schemaChanges("CREATE ROLE", isOneStep: memberships.isEmpty && !hasLaterRules)
     try await changes.change(.createObject(TableDescriptor(.role(role), name: name)))
-    for change in memberships { try await store(try await members(after: change), by: "CREATE ROLE", in: changes) }
+    if hasLaterRules {
+      var admin = RoleDescriptor.Membership(role: try self.role(.named(name)).id, grantor: .superuser, isAdmin: true)
+      admin.inherits = false
+      admin.maySet = false
+      var creator = try self.role(.current)
+      creator.role?.memberships.removeAll { catalog.roleObject($0.role) == nil }
+      creator.role?.memberships.append(admin)
+      try await store([creator], by: "CREATE ROLE", in: changes)
+    }
+    for change in memberships {
+      try await store(try await MembershipChange(change, by: self).members(), by: "CREATE ROLE", in: changes)
+    }
+  }
+
+  /// Whether the current role has the `CREATEROLE` of PostgreSQL 16.
+  private var hasLaterRules: Bool { !rights.isSuperuser && rights.attributes.managesOnlyOwnRoles }
+
+  /// Such a role passes on only the attributes that it has.
+  private func requireOwnAttributes(among options: [OptionSyntax], to verb: String) throws(SQLError) {
+    let own = rights.attributes
+    let held = [
+      "createdb": own.createsDatabases, "isreplication": own.replicates, "bypassrls": own.bypassesRowSecurity,
+    ]
+    guard options.allSatisfy({ held[$0.name] ?? true }) else { throw .denied("permission denied to \(verb) role") }
   }
 
   func altered(_ syntax: RoleSyntax, _ options: [OptionSyntax]) async throws(SQLError) -> TableDescriptor {
@@ -30,6 +57,11 @@ extension Definer {
     let names = options.map(\.name)
     if role.isSuperuser || names.contains("superuser") {
       try rights.requireSuperuser(to: "alter superuser roles or change superuser attribute")
+    } else if hasLaterRules {
+      guard rights.manages(object.id) || names == ["password"] && object.id == settings.role else {
+        throw .denied("permission denied to alter role")
+      }
+      try requireOwnAttributes(among: options, to: "alter")
     } else if role.replicates || names.contains("isreplication") {
       try rights.requireSuperuser(to: "alter replication roles or change replication attribute")
     } else if names.contains("bypassrls") {
@@ -52,7 +84,7 @@ extension Definer {
     for name in [name, new] { try Self.requireUnreserved(name) }
     try requireFree(role: new)
     if object.role?.isSuperuser == true { try rights.requireSuperuser(to: "rename superusers") }
-    guard rights.managesRoles else { throw .denied("permission denied to rename role") }
+    guard rights.manages(object.id) else { throw .denied("permission denied to rename role") }
     guard object.id != .superuser else {
       throw .unsupported("another name for the role \"\(name)\"", hint: "Create another superuser.")
     }
@@ -76,6 +108,7 @@ extension Definer {
       if object.id == settings.role { throw SQLError("55006", "current user cannot be dropped") }
       if object.id == settings.sessionRole { throw SQLError("55006", "session user cannot be dropped") }
       if object.role?.isSuperuser == true { try rights.requireSuperuser(to: "drop superusers") }
+      guard rights.manages(object.id) else { throw .denied("permission denied to drop role") }
       guard !object.isBuiltInRole else {
         throw SQLError("2BP01", "cannot drop role \(name) because it is required by the database system")
       }
@@ -114,8 +147,10 @@ extension Definer {
       let isOn = option.value == .text("true")
       switch (option.name, option.value) {
       case ("superuser", _): role.isSuperuser = isOn
-      case ("inherit", _): role.inherits = isOn
-      case ("createrole", _): role.createsRoles = isOn
+      case ("inherit", _): role.set(inherits: isOn, in: facts.dialect)
+      case ("createrole", _):
+        role.createsRoles = isOn
+        role.managesOnlyOwnRoles = isOn && (hasLaterRules || facts.dialect >= .postgres18)
       case ("createdb", _): role.createsDatabases = isOn
       case ("canlogin", _): role.canLogin = isOn
       case ("isreplication", _): role.replicates = isOn
@@ -149,74 +184,6 @@ extension Definer {
     }
   }
 
-  // MARK: Membership
-
-  /// The members that the statement changes.
-  func members(after change: MembershipSyntax) async throws(SQLError) -> [TableDescriptor] {
-    var members: [TableDescriptor] = []
-    for syntax in change.members {
-      let member = try role(syntax)
-      if !members.contains(where: { $0.id == member.id }) { members.append(member) }
-    }
-    let grantor = try role(change.grantor ?? .current).id
-    for syntax in change.roles {
-      let group = try role(syntax)
-      if group.role?.isSuperuser == true { try rights.requireSuperuser(to: "alter superusers") }
-      guard rights.managesRoles || rights.isAdmin(of: group.id) else {
-        throw .denied("must have admin option on role \"\(group.name)\"")
-      }
-      if change.isGrant, grantor != settings.role { try rights.requireSuperuser(to: "set grantor") }
-      for place in members.indices {
-        let membership = RoleDescriptor.Membership(role: group.id, grantor: grantor, isAdmin: change.isAdmin)
-        if let inherits = change.inherits, inherits != members[place].role?.inherits {
-          throw .unsupported(
-            "a membership whose INHERIT differs from that of the role \"\(members[place].name)\"",
-            hint: "Use ALTER ROLE … \(inherits ? "" : "NO")INHERIT, which holds for all its memberships.")
-        }
-        let known = members[place].role?.memberships.firstIndex { $0.role == group.id && $0.isAdmin }
-        if change.deniesAdmin, let known {
-          members[place].role?.memberships[known].isAdmin = false
-        } else if change.isGrant {
-          try await add(membership, of: group, to: &members[place])
-        } else {
-          try await remove(membership, of: group, from: &members[place])
-        }
-      }
-    }
-    return members
-  }
-
-  private func add(
-    _ membership: RoleDescriptor.Membership, of group: TableDescriptor, to member: inout TableDescriptor
-  ) async throws(SQLError) {
-    if group.id == .databaseOwner { throw SQLError("0LP01", "role \"\(group.name)\" cannot have explicit members") }
-    if member.id == .databaseOwner { throw SQLError("0LP01", "role \"\(member.name)\" cannot be a member of any role") }
-    if catalog.roles(of: group.id, inheritedOnly: false).contains(member.id) {
-      throw SQLError("0LP01", "role \"\(group.name)\" is a member of role \"\(member.name)\"")
-    }
-    if let known = member.role?.memberships.first(where: { $0.role == group.id }), known.isAdmin || !membership.isAdmin
-    {
-      let text = "role \"\(member.name)\" is already a member of role \"\(group.name)\""
-      return try await notice(SQLError("00000", text), .notice)
-    }
-    member.role?.memberships.removeAll { $0.role == group.id || catalog.roleObject($0.role) == nil }
-    member.role?.memberships.append(membership)
-  }
-
-  private func remove(
-    _ membership: RoleDescriptor.Membership, of group: TableDescriptor, from member: inout TableDescriptor
-  ) async throws(SQLError) {
-    guard let place = member.role?.memberships.firstIndex(where: { $0.role == group.id }) else {
-      let text = "role \"\(member.name)\" is not a member of role \"\(group.name)\""
-      return try await notice(SQLError("01000", text), .warning)
-    }
-    if membership.isAdmin {
-      member.role?.memberships[place].isAdmin = false
-    } else {
-      member.role?.memberships.remove(at: place)
-    }
-  }
-
   // MARK: Settings
 
   /// The role or the database that keeps a setting, with the change.
@@ -227,7 +194,7 @@ extension Definer {
     if let role {
       try Self.requireUnreserved(role.name, detail: "Cannot alter reserved roles.")
       if role.role?.isSuperuser == true { try rights.requireSuperuser(to: "alter superusers") }
-      guard rights.managesRoles || role.id == settings.role else { throw .denied("permission denied") }
+      guard rights.manages(role.id) || role.id == settings.role else { throw .denied("permission denied") }
     }
     var holder = if let name { try database(named: name) } else { try self.role(syntax ?? .everyone) }
     if role == nil { try rights.requireOwnership(of: shown(holder)) }
@@ -261,6 +228,17 @@ extension Definer {
 
 extension TableDescriptor {
   var isBuiltInRole: Bool { Self.builtInRoles.contains { $0.id == id } }
+}
+
+extension RoleDescriptor {
+  /// In dialect 18 the attribute holds only for later memberships. In 15, `NOINHERIT` holds for all.
+  fileprivate mutating func set(inherits new: Bool, in dialect: Dialect) {
+    for (place, membership) in memberships.enumerated() {
+      if dialect >= .postgres18, new != inherits { memberships[place].inherits = membership.inherits ?? inherits }
+      if dialect < .postgres18, !new, membership.inherits == true { memberships[place].inherits = nil }
+    }
+    inherits = new
+  }
 }
 
 extension OptionSyntax {

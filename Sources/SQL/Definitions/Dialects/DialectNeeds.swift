@@ -12,6 +12,12 @@ struct DialectNeeds {
 
   func needs18(_ object: TableDescriptor) -> Bool {
     object.columns.contains(where: \.isVirtual) || object.indexes.contains(where: \.isTemporal)
+      || object.columns.contains { column in PredefinedCollation.of18.contains { $0.oid == column.collation } }
+      || object.checks.contains { !$0.isEnforced || $0.isNotNull }
+      || object.foreignKeys.contains {
+        !$0.isEnforced || $0.hasPeriod || object.isDivided && $0.scope == nil && !$0.isValidated
+      }
+      || object.partitioning != nil && object.indexes.contains { $0.isExclusion && object.scope(of: $0) == nil }
       || expressions(of: object).contains(where: callsFunctionOf18)
       || storedSQL(of: object).contains(where: bindsOnlyIn18)
       || object.function.map { namesFunctionOf18($0.body) || parsesOnlyIn18($0) } == true

@@ -52,10 +52,16 @@ struct FamilyAlteration {
       try requireOwn(.column(name), else: "cannot drop generation expression from inherited column")
       try await alterAll(alteration)
     case .validateConstraint(let name):
-      guard try changes.table(id).checks.contains(where: { $0.name == name && $0.isInheritable && !$0.isValidated })
+      guard
+        try changes.table(id).checks.contains(where: {
+          $0.name == name && $0.isInheritable && $0.isEnforced && !$0.isValidated
+        })
       else { return try await alter(id, alteration) }
       try requireChildren("constraint must be validated on child tables too")
-      try await alterAll(alteration)
+      try await alter(id, alteration)
+      for table in try await descendants() where table.checks.contains(where: { $0.name == name }) {
+        try await alter(table.id, alteration)
+      }
     default: try await alter(id, alteration)
     }
   }
@@ -199,7 +205,11 @@ struct FamilyAlteration {
       builder.table.checks.removeAll { $0.name == known.name }
       var own = try builder.check(constraint, condition)
       own.isValidated = !constraint.skipsValidation
-      try await notice(try known.noticeOfMerge(with: own, in: before.name))
+      try await notice(try own.noticeOfMerge(asOwnWith: known, in: before.name))
+      guard known.isEnforced == own.isEnforced else {
+        throw .unsupported(
+          "an enforced check in the place of an inherited one that is NOT ENFORCED", hint: "Give it another name.")
+      }
       return try await changes.redefine(id) { $0.mark(.check(known.name), isInherited: false) }
     }
     try await alter(id, .addConstraint(constraint))
@@ -233,6 +243,10 @@ struct FamilyAlteration {
   private func passOn(_ check: CheckConstraint, from parent: TableDescriptor) async throws(SQLError) {
     for found in try await locked(changes.catalog.children(of: parent.id)) {
       let child = try changes.table(found.id)
+      let positions = check.expression.mapColumns(child.positions(ofColumnsOf: parent)).columnsUsed
+      if check.isNotNull, positions.allSatisfy({ child.columns[$0].isNotNull || child.notNullCheck(at: $0) != nil }) {
+        continue
+      }
       if let own = child.checks.first(where: { $0.name == check.name }) {
         try await notice(try own.noticeOfMerge(with: check, in: child.name))
         continue

@@ -15,11 +15,13 @@ struct InheritedParts {
   private(set) var notices: [String] = []
   /// The columns whose parents have different defaults. The table has to give one of its own.
   private var conflicts: [String] = []
+  private var dialect = Dialect.postgres15
 
   init() {}
 
   init(of syntax: CreateTableSyntax, in context: BindingContext) throws(SQLError) {
     if syntax.parents.isEmpty { return }
+    dialect = context.dialect
     try context.catalog.requireUpgrade(for: "tables that inherit", to: ClusterVersion.inheritance)
     guard syntax.partitioning == nil else {
       throw SQLError("42P17", "cannot create partitioned table as inheritance child")
@@ -58,7 +60,7 @@ struct InheritedParts {
       guard let earlier = checks.first(where: { $0.name == given.name }) else {
         var check = try given.inherited(at: place)
         // A new table has no rows.
-        check.isValidated = true
+        check.isValidated = check.isEnforced
         checks.append(check)
         continue
       }
@@ -66,6 +68,10 @@ struct InheritedParts {
         throw SQLError(
           .duplicateObject,
           "check constraint name \"\(given.name)\" appears multiple times but with different expressions")
+      }
+      if given.isEnforced, let place = checks.firstIndex(where: { $0.name == given.name }) {
+        checks[place].isEnforced = true
+        checks[place].isValidated = true
       }
     }
   }
@@ -90,13 +96,18 @@ struct InheritedParts {
     let shown = "column \"\(own.name)\""
     notices.append("\(isMoved ? "moving and " : "")merging \(shown) with inherited definition")
     try inherited.requireType(of: own, shownAs: shown)
-    if inherited.isGenerated, own.isGenerated {
+    if own.isGenerated, inherited.isGenerated != (dialect >= .postgres18) {
       throw SQLError(
         "42611", "child \(shown) specifies generation expression",
-        hint: "Omit the generation expression in the definition of the child table column to inherit the generation "
-          + "expression from the parent table.")
+        hint: inherited.isGenerated
+          ? "Omit the generation expression in the definition of the child table column to inherit the generation "
+            + "expression from the parent table."
+          : "A child table column cannot be generated unless its parent column is.")
     }
-    if inherited.isGenerated, hasDefault {
+    if inherited.isGenerated, own.isGenerated, own.isVirtual != inherited.isVirtual {
+      throw SQLError("42611", "\(shown) inherits from generated column of different kind")
+    }
+    if inherited.isGenerated, hasDefault, !own.isGenerated {
       let what = own.defaultValue?.isIdentity == true ? "identity" : "default"
       throw SQLError("42611", "\(shown) inherits from generated column but specifies \(what)")
     }
@@ -116,7 +127,7 @@ struct InheritedParts {
   mutating func merged(_ own: CheckConstraint, into inherited: CheckConstraint, of table: String) throws(SQLError)
     -> CheckConstraint
   {
-    notices.append(try inherited.noticeOfMerge(with: own, in: table))
+    notices.append(try own.noticeOfMerge(asOwnWith: inherited, in: table))
     return own
   }
 
@@ -176,6 +187,17 @@ extension CheckConstraint {
     return check
   }
 
+  /// A table gets this check as its own, and has inherited one of the same name. Its own may be the stricter one.
+  func noticeOfMerge(asOwnWith inherited: CheckConstraint, in table: String) throws(SQLError) -> String {
+    guard isEnforced || !inherited.isEnforced else {
+      throw SQLError("42P17", "constraint \"\(name)\" conflicts with NOT ENFORCED constraint on relation \"\(table)\"")
+    }
+    var known = inherited
+    known.isValidated = inherited.isValidated || !inherited.isEnforced
+    known.isEnforced = true
+    return try known.noticeOfMerge(with: self, in: table)
+  }
+
   /// A table has this check, and is to get another one of the same name.
   /// - Throws: where the two cannot be one.
   func noticeOfMerge(with new: CheckConstraint, in table: String) throws(SQLError) -> String {
@@ -186,6 +208,8 @@ extension CheckConstraint {
         "non-inherited"
       } else if !new.isInheritable {
         "inherited"
+      } else if new.isEnforced, !isEnforced {
+        "NOT ENFORCED"
       } else if new.isValidated, !isValidated {
         "NOT VALID"
       } else {

@@ -23,7 +23,9 @@ struct ParentChange {
     if child.traits.parents.contains(parent.id) { throw .inheritedTwice(parent) }
     var passed = parent
     passed.checks.removeAll { !$0.isInheritable }
-    try AttachedTable(given: child, table: passed, catalog: catalog, mayLackRules: false).requireInheritedParts()
+    try AttachedTable(
+      given: child, table: passed, catalog: catalog, mayLackRules: false, dialect: definer.facts.dialect
+    ).requireInheritedParts()
     for check in child.checks where !check.isInheritable && parent.passesOn(.check(check.name)) {
       throw SQLError(
         "42P17",

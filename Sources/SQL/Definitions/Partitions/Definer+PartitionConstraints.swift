@@ -22,12 +22,13 @@ extension Definer {
     case .validateConstraint(let name):
       if object.checks.contains(where: { $0.name == name }) { break }
       try await validateConstraint(try source(of: name, in: object), of: try changes.table(of: object), changes)
-    case .alterConstraint(let name, let deferral):
+    case .alterConstraint(let name, let deferral, let isEnforced):
       guard constraint(named: name, of: object)?.part.state != .attached else {
         throw SQLError(
           .objectNotInPrerequisiteState, "cannot alter constraint \"\(name)\" on relation \"\(object.name)\"")
       }
-      try await alterConstraint(try source(of: name, in: object), deferral, of: try changes.table(of: object), changes)
+      try await alterConstraint(
+        try source(of: name, in: object), deferral, isEnforced: isEnforced, of: try changes.table(of: object), changes)
     default: return false
     }
     return true
@@ -78,6 +79,16 @@ extension Definer {
         try builder.table.requireNoPrimaryKey()
         let index = try builder.primaryKey(constraint, columns: own ?? names, deferral).definition(onPartition: object)
         for position in index.keys.compactMap(\.column) {
+          try await setNotNull(true, at: position, ofPartition: object, changes)
+        }
+        try await add(index, to: object, isOnly: isOnly, changes)
+      case .exclusion(let syntax, let deferral):
+        if object.isDivided, facts.dialect < .postgres18 {
+          throw SQLError(.featureNotSupported, "exclusion constraints are not supported on partitioned tables")
+        }
+        let index = try builder.exclusion(constraint, syntax, deferral).definition(onPartition: object)
+        if index.isPrimaryKey { try builder.table.requireNoPrimaryKey() }
+        for position in index.keys.compactMap(\.column) where index.isPrimaryKey {
           try await setNotNull(true, at: position, ofPartition: object, changes)
         }
         try await add(index, to: object, isOnly: isOnly, changes)

@@ -47,10 +47,13 @@ extension Definer {
     try requireUpgradedCluster(for: "indexes of single partitions")
     let (catalog, table) = (changes.catalog, try changes.table(of: object))
     let below = catalog.partitions(below: object)
-    if index.isUnique, !index.isGlobal {
+    if index.isExclusion {
+      try catalog.requireUpgrade(for: "exclusion constraints of partitions", to: ClusterVersion.periods)
+    }
+    if index.isUnique && !index.isGlobal || index.isExclusion {
       try table.requirePartitionKeys(
-        catalog.partitionings(below: object), among: index.keys.compactMap(\.column),
-        index.isPrimaryKey ? "PRIMARY KEY" : "UNIQUE")
+        catalog.partitionings(below: object), among: index.equalColumns,
+        index.isPrimaryKey ? "PRIMARY KEY" : index.isUnique ? "UNIQUE" : "EXCLUDE")
     }
     // A dump makes the index of the table first, and that has all entries already.
     let unlisted = catalog.parts(ofPartition: object).first { held in

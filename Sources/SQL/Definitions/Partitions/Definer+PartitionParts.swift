@@ -246,7 +246,7 @@ extension TableDescriptor {
 extension ForeignKey {
   func isSame(as other: ForeignKey) -> Bool {
     (columns, referencedTable, referencedColumns) == (other.columns, other.referencedTable, other.referencedColumns)
-      && referencedPartition == other.referencedPartition
+      && referencedPartition == other.referencedPartition && isEnforced == other.isEnforced
       && (onDelete, onUpdate, isMatchFull, deferral) == (
         other.onDelete, other.onUpdate, other.isMatchFull, other.deferral
       )
@@ -260,6 +260,8 @@ extension ForeignKey {
       onUpdate: onUpdate, isMatchFull: isMatchFull, deferral: deferral)
     (new.scope, new.referencedPartition) = (scope, referencedPartition)
     new.placesSetOnDelete = placesSetOnDelete
+    new.isEnforced = isEnforced
+    new.hasPeriod = hasPeriod
     return new
   }
 }

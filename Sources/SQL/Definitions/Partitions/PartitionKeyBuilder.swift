@@ -152,14 +152,23 @@ extension ConstraintBuilder {
       if index.deferral.isDeferrable { throw .unsupported("a deferrable unique key of a regional table") }
       index.method = .btree(index.method, of: index.keys, isGlobal: true)
     }
-    if index.isUnique, index.method?.isGlobal != true {
+    if index.isUnique && index.method?.isGlobal != true || index.method?.isExclusion == true {
+      let columns = index.descriptor(relation: TableID(0), state: .ready).equalColumns
       try table.requirePartitionKeys(
-        context.catalog.partitionings(below: table), among: index.keys.compactMap(\.column), "UNIQUE")
+        context.catalog.partitionings(below: table), among: columns, index.isUnique ? "UNIQUE" : "EXCLUDE")
     }
     guard index.hashColumnCount == 0 else {
       throw .unsupported(
         "a hashed index of a partitioned table", hint: "Leave HASH out: the partitions spread the entries.")
     }
     index.keys = table.partitionKey + index.keys
+  }
+}
+
+extension IndexDescriptor {
+  /// The columns in which two rows are equal if they conflict.
+  var equalColumns: [Int] {
+    guard isExclusion, let method else { return keys.compactMap(\.column) }
+    return zip(keys.suffix(method.keys.count), method.keys).compactMap { $1.exclusionOperator == "=" ? $0.column : nil }
   }
 }

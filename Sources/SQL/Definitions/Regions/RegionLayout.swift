@@ -60,7 +60,9 @@ struct RegionLayout {
   private static func parent(of table: TableDescriptor, by positions: [Int], in catalog: CatalogSnapshot)
     throws(SQLError) -> TableDescriptor
   {
-    let key = table.foreignKeys.first { $0.referencedTable != table.id && $0.columns.sorted() == positions.sorted() }
+    let key = table.foreignKeys.first {
+      $0.isEnforced && $0.referencedTable != table.id && $0.columns.sorted() == positions.sorted()
+    }
     guard let parent = key.flatMap({ catalog.tables[$0.referencedTable] }) else {
       let names = positions.map { table.columns[$0].name }.joined(separator: ", ")
       throw SQLError(.undefinedObject, "table \"\(table.name)\" has no foreign key (\(names)) to another table")

@@ -72,6 +72,13 @@ extension Definer {
       }
       collation = try systemCollation(
         given["locale"] ?? given["lc_collate"], characters: given["locale"] ?? given["lc_ctype"])
+    case "builtin" where facts.dialect >= .postgres18:
+      guard let locale = given["locale"] else { throw SQLError("42P17", "parameter \"locale\" must be specified") }
+      guard isDeterministic, ["C", "C.UTF-8", "C.UTF8"].contains(locale) else {
+        throw .unsupported("this collation of the provider builtin", hint: "Its locale has to be C or C.UTF-8.")
+      }
+      let name = locale == "C" ? locale : "C.UTF-8"
+      collation = try systemCollation(name, characters: name)
     case let other: throw SQLError("42P17", "unrecognized collation provider: \(other)")
     }
     if let version = given["version"], collation.definition.locale != nil { collation.definition.version = version }

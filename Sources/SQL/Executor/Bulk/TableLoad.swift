@@ -71,11 +71,11 @@ package final class TableLoad: Sendable {
     else { return nil }
     // Each row has to be compared with the others.
     if table.indexes.contains(where: \.isExclusion) || !catalog.globalKeys(of: table).isEmpty { return nil }
-    // A load places no rows, and does not look for keys that move.
+    // A load places no rows, and looks neither for keys that move nor for periods.
     let refersToGlobalKey = table.foreignKeys.contains { key in
       key.referencedIndex.flatMap { catalog.tables[key.referencedTable]?.index(relation: $0) }?.isGlobal == true
     }
-    if table.isRegional || refersToGlobalKey { return nil }
+    if table.isRegional || refersToGlobalKey || table.checkedKeys.contains(where: \.hasPeriod) { return nil }
     // A load checks the foreign keys of all its rows.
     if DisabledPartitions.of(table, in: catalog) != nil, !table.checkedKeys.isEmpty { return nil }
     let isDeferrable =

@@ -51,6 +51,10 @@ package struct SnapshotRows {
   package func violations(of key: ForeignKey, by rows: [Row], in table: TableDescriptor) async throws(SQLError)
     -> [SQLError]
   {
+    if key.hasPeriod {
+      return try await ReferencedPeriods(of: key, on: table, in: catalog).violations(by: rows, reading: self.rows)
+        .map(\.error)
+    }
     let keys = try ReferencedKeys(of: key, on: table, in: catalog)
     let references = References(of: rows, by: keys)
     let found: [[UInt8]]

@@ -38,12 +38,15 @@ struct RowStore: Sendable {
       _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
     }
     do throws(SQLError) {
-      if !own.global.isEmpty { return try await claim(own, ofOneRow: changes.count == 1) }
       // The holder of an exclusion constraint's lock must meet no entry of a writer that waits for it.
       // A write that will fail needs no lock, and waiting for one could end in a deadlock that hides its error.
       let willFail = own.excluded.isEmpty ? false : try await meetsObstacle(own, of: changes)
       for (exclusion, rows) in own.excluded where !willFail { try await lock(rows, for: exclusion) }
-      try await keyValues.write(own.batch)
+      if own.global.isEmpty {
+        try await keyValues.write(own.batch)
+      } else {
+        try await claim(own, ofOneRow: changes.count == 1)
+      }
       for (exclusion, rows) in own.excluded { try await check(rows, by: exclusion) }
       // The obstacle has gone meanwhile.
       for (exclusion, rows) in own.excluded where willFail {
@@ -55,7 +58,6 @@ struct RowStore: Sendable {
 
   /// Writes a batch that takes values of global keys.
   private func claim(_ own: TableWrites.Writes, ofOneRow: Bool) async throws(SQLError) {
-    precondition(own.excluded.isEmpty, "a partitioned table has an exclusion constraint")
     try await own.global.make(in: keyValues, sparing: spared) { () throws(SQLError) in
       let mark = keyValues.mark()
       do throws(SQLError) { try await keyValues.write(own.batch) } catch {

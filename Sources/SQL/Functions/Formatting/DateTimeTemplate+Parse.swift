@@ -4,8 +4,8 @@ import Values
 extension DateTimeTemplate {
   /// Reads a text as the template says.
   /// - Throws: 22007 for text that does not fit, 22008 for fields out of range, 0A000 for fields that cannot be read.
-  func parse(_ text: String) throws(SQLError) -> TemplateTime {
-    var reader = TemplateReader(cursor: TextCursor(text))
+  func parse(_ text: String, in dialect: Dialect = .postgres15) throws(SQLError) -> TemplateTime {
+    var reader = TemplateReader(cursor: TextCursor(text), dialect: dialect)
     for (index, element) in elements.enumerated() where !reader.cursor.isAtEnd {
       switch element {
       case .item(let item):
@@ -62,6 +62,7 @@ private struct TemplateReader {
   typealias Slot = WritableKeyPath<TemplateValues, Int>
 
   var cursor: TextCursor
+  let dialect: Dialect
   var values = TemplateValues()
   var isExact = false
   /// How many more bytes were skipped since the last field than the template has separators.
@@ -176,14 +177,34 @@ private struct TemplateReader {
     case .dayName: try set(\.weekday, try place(among: DateTime.dayNames, item), item) { $0 + 1 }
     case .dayShort:
       try set(\.weekday, try place(among: DateTime.dayNames.map { $0.prefixOfBytes(3) }, item), item) { $0 + 1 }
-    case .zoneHours:
-      // A separator of the template may have taken the sign.
-      let isWest = cursor.take("-") || !cursor.take("+") && !cursor.take(" ") && surplus > 0 && followsMinus
-      values.zoneSign = isWest ? -1 : 1
-      try set(\.zoneHours, try integer(item, endsByWidth: endsByWidth), item)
+    case .zoneHours: try readZoneHours(item, endsByWidth: endsByWidth)
+    case .zoneName where dialect >= .postgres18 && cursor.isAtLetter: try readAbbreviation(item)
+    case .zoneName where dialect >= .postgres18, .offset where dialect >= .postgres18:
+      try readZoneHours(item, endsByWidth: false)
+      if cursor.take(":") { try set(\.zoneMinutes, try integer(item, endsByWidth: false), item) }
     default:
       throw SQLError(.featureNotSupported, "formatting field \"\(item.spelling)\" is only supported in to_char")
     }
+  }
+
+  private mutating func readZoneHours(_ item: DateTimeTemplate.Item, endsByWidth: Bool) throws(SQLError) {
+    // A separator of the template may have taken the sign.
+    let isWest = cursor.take("-") || !cursor.take("+") && !cursor.take(" ") && surplus > 0 && followsMinus
+    values.zoneSign = isWest ? -1 : 1
+    try set(\.zoneHours, try integer(item, endsByWidth: endsByWidth), item)
+  }
+
+  private mutating func readAbbreviation(_ item: DateTimeTemplate.Item) throws(SQLError) {
+    let name = String(decoding: cursor.take { (0x61...0x7a).contains($0 | 0x20) }, as: UTF8.self)
+    guard let zone = TimeZoneRule(abbreviation: name.asciiLowercased) else {
+      throw SQLError(.invalidDatetimeFormat, "invalid value \"\(name)\" for \"\(item.spelling)\"")
+    }
+    guard let seconds = zone.fixedOffset else {
+      throw .unsupported("the zone \(name), whose offset has changed, for TZ")
+    }
+    values.zoneSign = seconds < 0 ? -1 : 1
+    values.zoneHours = abs(seconds) / 3600
+    values.zoneMinutes = abs(seconds) / 60 % 60
   }
 
   /// As in PostgreSQL, the value is compared with an earlier one before it is adjusted.

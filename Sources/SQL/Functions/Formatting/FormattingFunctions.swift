@@ -37,7 +37,7 @@ extension FunctionLibrary {
       return try DateTimeTemplate(try arguments.argument(1).string()).format(time)
     }
     binary("interval_to_char") { (a, b) throws(SQLError) -> Datum in
-      try DateTimeTemplate(try b.string()).format(ShownTime(try a.interval()))
+      try a.interval().isFinite ? try DateTimeTemplate(try b.string()).format(ShownTime(try a.interval())) : .null
     }
     binary("to_date") { (a, b) throws(SQLError) -> Datum in
       let fields = try DateTimeTemplate(try b.string()).parse(try a.string()).fields
@@ -48,7 +48,8 @@ extension FunctionLibrary {
       return .date(date)
     }
     general("to_timestamp") { (arguments, context) throws(SQLError) in
-      let time = try DateTimeTemplate(try arguments.argument(1).string()).parse(try arguments.argument(0).string())
+      let time = try DateTimeTemplate(try arguments.argument(1).string()).parse(
+        try arguments.argument(0).string(), in: context.settings.dialect)
       guard let local = time.fields.timestamp else { throw SQLError(.datetimeFieldOverflow, "timestamp out of range") }
       let zone = time.secondsEast.map { TimeZoneRule(secondsEast: $0) } ?? context.settings.timeZone
       return try Datum.timestampTZ(try DateTime.instant(fromLocal: local, zone: zone))

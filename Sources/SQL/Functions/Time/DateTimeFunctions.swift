@@ -57,11 +57,18 @@ extension FunctionLibrary {
       }
     }
 
-    binary("timestamp_age") { (a, b) throws(SQLError) -> Datum in
-      .interval(try DateTime.age(try a.timestamp(), try b.timestamp()))
+    for (routine, dialect) in [
+      ("timestamp_age", .postgres15), (.id(FunctionID(2058).changedIn18.rawValue), .postgres18),
+    ]
+      as [(Routine, Dialect)]
+    {
+      binary(routine) { (a, b) throws(SQLError) in
+        .interval(try DateTime.age(try a.timestamp(), try b.timestamp(), in: dialect))
+      }
     }
     general(2059) { (arguments, context) throws(SQLError) -> Datum in
-      .interval(try DateTime.age(try context.today, try arguments.argument(0).timestamp()))
+      .interval(
+        try DateTime.age(try context.today, try arguments.argument(0).timestamp(), in: context.settings.dialect))
     }
     general("timestamptz_age") {
       (arguments, context) throws(SQLError) -> Datum in
@@ -69,12 +76,13 @@ extension FunctionLibrary {
       return .interval(
         try DateTime.age(
           try DateTime.local(fromInstant: try arguments.argument(0).timestampTZ(), zone: zone),
-          try DateTime.local(fromInstant: try arguments.argument(1).timestampTZ(), zone: zone)))
+          try DateTime.local(fromInstant: try arguments.argument(1).timestampTZ(), zone: zone),
+          in: context.settings.dialect))
     }
     general(1386) { (arguments, context) throws(SQLError) -> Datum in
       let local = try DateTime.local(
         fromInstant: try arguments.argument(0).timestampTZ(), zone: context.settings.timeZone)
-      return .interval(try DateTime.age(try context.today, local))
+      return .interval(try DateTime.age(try context.today, local, in: context.settings.dialect))
     }
 
     unary("interval_justify_hours") { (a) throws(SQLError) -> Datum in
@@ -95,8 +103,7 @@ extension FunctionLibrary {
       return .bool(value != .min && value != .max)
     }
     unary("interval_finite") { (a) throws(SQLError) -> Datum in
-      _ = try a.interval()
-      return .bool(true)
+      .bool(try a.interval().isFinite)
     }
     for (routine, type) in [("timestamp_bin", TypeKind.timestamp), ("timestamptz_bin", .timestampTZ)]
       as [(Routine, TypeKind)]
@@ -235,6 +242,9 @@ private func zone(offset: Interval) throws(SQLError) -> TimeZoneRule {
 private func binStart(of source: Int64, origin: Int64, stride: Interval) throws(SQLError) -> Int64 {
   if source == .min || source == .max { return source }
   if origin == .min || origin == .max { throw SQLError(.datetimeFieldOverflow, "origin out of range") }
+  guard stride.isFinite else {
+    throw SQLError(.datetimeFieldOverflow, "timestamps cannot be binned into infinite intervals")
+  }
   guard stride.months == 0 else {
     throw SQLError(.featureNotSupported, "timestamps cannot be binned into intervals containing months or years")
   }

@@ -58,13 +58,13 @@ extension FunctionLibrary {
       .timestamp(try DateTime.add(try b.interval().negated(), to: try DateTime.timestamp(fromDate: try a.date())))
     }
     binary("time_pl_interval") {
-      (a, b) throws(SQLError) -> Datum in .time(DateTime.add(try b.interval(), toTime: try a.time()))
+      (a, b) throws(SQLError) -> Datum in .time(try DateTime.add(try b.interval(), toTime: try a.time()))
     }
     binary(1848) {
-      (a, b) throws(SQLError) -> Datum in .time(DateTime.add(try a.interval(), toTime: try b.time()))
+      (a, b) throws(SQLError) -> Datum in .time(try DateTime.add(try a.interval(), toTime: try b.time()))
     }
     binary("time_mi_interval") {
-      (a, b) throws(SQLError) -> Datum in .time(DateTime.add(try b.interval().negated(), toTime: try a.time()))
+      (a, b) throws(SQLError) -> Datum in .time(try DateTime.add(try b.interval().negated(), toTime: try a.time()))
     }
     binary("time_mi_time") {
       (a, b) throws(SQLError) -> Datum in

@@ -31,7 +31,7 @@ extension FunctionLibrary {
       .timestamp(try DateTime.add(length, to: try start.timestamp()))
     }
     withLengths((1309, 1310, 1311)) { (start, length, _) throws(SQLError) in
-      .time(DateTime.add(length, toTime: try start.time()))
+      .time(try DateTime.add(length, toTime: try start.time()))
     }
   }
 }

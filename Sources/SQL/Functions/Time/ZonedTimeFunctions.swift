@@ -23,7 +23,7 @@ extension FunctionLibrary {
       binary(routine) { (a, b) throws(SQLError) in
         let (value, interval) = try body(a, b)
         var time = try value.zonedTime()
-        time.time = DateTime.add(interval, toTime: time.time)
+        time.time = try DateTime.add(interval, toTime: time.time)
         return .bytes(time.held)
       }
     }

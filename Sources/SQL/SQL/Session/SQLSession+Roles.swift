@@ -42,9 +42,9 @@ extension SQLSession {
       role = name == "none" ? nil : try named(name)
     } else {
       // RESET cannot fail: a role that the session began with may be gone.
-      role = (try? named(settings.initialRoleName)).flatMap { member.isMember(of: $0) ? $0 : nil }
+      role = (try? named(settings.initialRoleName)).flatMap { member.maySet(role: $0) ? $0 : nil }
     }
-    if let role, !member.isMember(of: role) { throw .denied("permission denied to set role \"\(name ?? "")\"") }
+    if let role, !member.maySet(role: role) { throw .denied("permission denied to set role \"\(name ?? "")\"") }
     settings.choose(facts.chosen(role ?? settings.sessionRole, in: catalog), isNone: role == nil, isLocal: isLocal)
   }
 

@@ -59,7 +59,7 @@ extension SQLSessionFactory {
     func start(_ name: String, _ value: String) throws(SQLError) {
       guard name.lowercased() == "role" else { return try settings.start(name, value) }
       let role = try facts.role(named: value, in: catalog)
-      guard rights.isMember(of: role) else { throw .denied("permission denied to set role \"\(value)\"") }
+      guard rights.maySet(role: role) else { throw .denied("permission denied to set role \"\(value)\"") }
       settings.start(role: facts.chosen(role, in: catalog))
     }
     let ofDatabase = facts.databaseObject(in: catalog).database?.settings ?? []

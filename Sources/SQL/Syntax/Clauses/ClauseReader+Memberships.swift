@@ -23,6 +23,15 @@ extension ClauseReader {
     text.blank(with..<next)
   }
 
+  /// `INHERIT OPTION FOR` and `SET OPTION FOR`.
+  mutating func readRevokedOption(at index: Int) {
+    guard text.isWord(index, among: ["inherit", "set"]), text.has("option", "for", at: index + 1),
+      let name = text.name(index)
+    else { return }
+    clauses.membershipOptions.append(MembershipOption(offset: text.offset(index), name: name, isOn: false))
+    text.blank(index..<index + 3)
+  }
+
   private func membershipOption(at index: Int) -> MembershipOption? {
     let names: [StaticString] = ["admin", "inherit", "set"]
     let isOn = text.isWord(index + 1, among: ["true", "option"])

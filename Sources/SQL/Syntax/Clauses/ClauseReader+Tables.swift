@@ -4,20 +4,31 @@ import Values
 enum ClauseMark: String {
   /// Called with the expression of a virtual column.
   case virtual = "\u{1f}virtual"
-  /// Called with the column, in a check.
+  /// Called in a check: with the column, or with NULL where the check stands with its column.
   case notNull = "\u{1f}not null"
   /// Called with the new expression of a generated column, as its default.
   case expression = "\u{1f}expression"
-  /// The last column of a key `WITHOUT OVERLAPS`.
+  /// A last column behind that of a key `WITHOUT OVERLAPS`, or a column before the `PERIOD` of a foreign key.
   case period = "\u{1f}period"
+  /// The name that a statement leaves out.
+  case unnamed = "\u{1f}unnamed"
 
-  fileprivate var sql: String { "\"\(rawValue)\"" }
+  var sql: String { "\"\(rawValue)\"" }
 
   /// The argument, if an expression is a call of this mark.
   func argument(in expression: ExpressionSyntax?) -> ExpressionSyntax? {
     guard case .call(let call)? = expression, call.name == [rawValue], call.arguments.count == 1 else { return nil }
     return call.arguments[0]
   }
+}
+
+/// `ENFORCED` or `NOT ENFORCED` in `ALTER CONSTRAINT`.
+struct AlteredEnforcement {
+  var offset: Int
+  var constraint: String
+  var isEnforced: Bool
+  /// Whether the clause also says when the constraint is checked.
+  var namesDeferral: Bool
 }
 
 /// What PostgreSQL 16 to 18 add to `CREATE TABLE` and `ALTER TABLE`.
@@ -40,21 +51,32 @@ extension ClauseReader {
   /// A column, a constraint or an action.
   private mutating func readElement(_ element: Range<Int>) throws(SQLError) {
     var index = element.lowerBound
-    var isOfCondition = false
+    /// The first token of the check or foreign key that is being read.
+    var condition: Int?
     while index < element.upperBound {
-      isOfCondition = isOfCondition || text.isWord(index, among: ["check", "references"])
+      if text.isWord(index, among: ["check", "foreign"])
+        || text.isWord(index, "references") && condition.map({ isForeignKey(at: $0) }) != true
+      {
+        condition = text.isWord(index - 2, "constraint") ? index - 2 : index
+      } else if text.isWord(index, among: ["unique", "primary"]) {
+        condition = nil
+      }
       if text.isMark(index, "("), let close = text.closing(index), close < element.upperBound {
-        try readBrackets(index...close)
+        readBrackets(index...close, ofForeignKey: condition.map { isForeignKey(at: $0) } ?? false)
         index = close
+      } else if text.has("not", "null", "no", "inherit", at: index) {
+        text.replace(index..<index + 2, by: "CHECK (\(ClauseMark.notNull.sql)(NULL))")
       } else if text.has("not", "null", at: index) {
-        if text.has("no", "inherit", at: index + 2) {
-          throw .unsupported("NOT NULL NO INHERIT", at: text.offset(index))
-        }
         readNotNull(at: index, of: element)
+      } else if text.has("alter", "constraint", at: index), text.isWord(element.upperBound - 1, "inherit"),
+        index + 3 < element.upperBound
+      {
+        throw .unsupported(
+          "ALTER CONSTRAINT … INHERIT", hint: "Drop the constraint, and add it again.", at: text.offset(index))
       } else if text.isWord(index, "set") {
         readSetting(at: index + 1)
       } else if text.isWord(index, "enforced") {
-        try readEnforcement(at: index, followsCondition: isOfCondition)
+        readEnforcement(at: index, of: condition, in: element)
       } else if text.isWord(index, "storage"), index > element.lowerBound, text.endsOperand(index - 1),
         !text.isWord(index - 1, among: ["add", "set", "exists", "alter", "constraint"]), !text.isMark(index - 1, "."),
         text.isWord(index + 1, among: ["plain", "external", "extended", "main", "default"])
@@ -66,7 +88,11 @@ extension ClauseReader {
     }
   }
 
-  private mutating func readBrackets(_ brackets: ClosedRange<Int>) throws(SQLError) {
+  private func isForeignKey(at start: Int) -> Bool {
+    text.isWord(text.isWord(start, "constraint") ? start + 2 : start, "foreign")
+  }
+
+  private mutating func readBrackets(_ brackets: ClosedRange<Int>, ofForeignKey: Bool) {
     let open = brackets.lowerBound
     let close = brackets.upperBound
     if text.has("generated", "always", "as", at: open - 3), !text.isWord(close + 1, "stored") {
@@ -75,10 +101,8 @@ extension ClauseReader {
       text.insert(") STORED", before: close + 1)
     } else if text.has("without", "overlaps", at: close - 2) {
       text.replace(close - 2..<close, by: ", " + ClauseMark.period.sql)
-    } else if text.has("foreign", "key", at: open - 2) || text.isWord(open - 2, "references"),
-      text.isWord(close - 2, "period"), text.name(close - 1) != nil
-    {
-      throw .unsupported("a foreign key with PERIOD", at: text.offset(close - 2))
+    } else if ofForeignKey, text.isMark(close - 3, ","), text.isWord(close - 2, "period"), text.name(close - 1) != nil {
+      text.replace(close - 2, by: ClauseMark.period.sql + ",")
     }
   }
 
@@ -105,17 +129,25 @@ extension ClauseReader {
     }
   }
 
-  private mutating func readEnforcement(at index: Int, followsCondition: Bool) throws(SQLError) {
-    let isNegated = text.isWord(index - 1, "not")
-    let before = index - (isNegated ? 2 : 1)
-    let isOfAlteration = text.has("alter", "constraint", at: before - 2)
-    guard followsCondition || isOfAlteration, text.endsOperand(before),
-      !text.isWord(before, among: ["references", "constraint"])
-    else { return }
-    if isNegated {
-      throw .unsupported("NOT ENFORCED", hint: "Drop the constraint, or keep it.", at: text.offset(index - 1))
+  /// - Parameter condition: the first token of the check or foreign key before it.
+  private mutating func readEnforcement(at index: Int, of condition: Int?, in element: Range<Int>) {
+    let isEnforced = !text.isWord(index - 1, "not")
+    let start = isEnforced ? index : index - 1
+    guard text.endsOperand(start - 1), !text.isWord(start - 1, among: ["references", "constraint"]) else { return }
+    if let condition {
+      if !isEnforced { clauses.unenforced.insert(text.offset(condition)) }
+    } else if let alter = element.first(where: { text.has("alter", "constraint", at: $0) }), alter < start,
+      let name = text.name(alter + 2)
+    {
+      let namesDeferral = (alter + 3..<element.upperBound).contains {
+        text.isWord($0, among: ["deferrable", "initially"])
+      }
+      clauses.enforcements.append(
+        AlteredEnforcement(
+          offset: text.offset(index), constraint: name, isEnforced: isEnforced, namesDeferral: namesDeferral))
+    } else {
+      return
     }
-    if isOfAlteration { throw .unsupported("ALTER CONSTRAINT … ENFORCED", at: text.offset(index)) }
-    text.blank(index)
+    text.blank(start..<index + 1)
   }
 }

@@ -10,6 +10,7 @@ struct Clauses {
   var membershipOptions: [MembershipOption] = []
 
   // Those of PostgreSQL 16 to 18.
+  var dialect = Dialect.postgres15
   var jsonCalls: [Int: JSONClauses] = [:]
   var jsonTables: [Int: JSONTableClauses] = [:]
   /// Where `AT LOCAL` stands.
@@ -18,6 +19,9 @@ struct Clauses {
   var versionNames: [Int: RowVersionNames] = [:]
   /// By the name of their target.
   var merges: [Int: MergeClauses] = [:]
+  /// Where the constraints begin that are `NOT ENFORCED`.
+  var unenforced: Set<Int> = []
+  var enforcements: [AlteredEnforcement] = []
 
   /// What the tree does not show of the expression at an offset.
   func writing(at offset: Int) -> String? {
@@ -35,6 +39,7 @@ struct ClauseReader {
   var clauses = Clauses()
 
   mutating func read(in dialect: Dialect) throws(SQLError) {
+    clauses.dialect = dialect
     var start = 0
     while start < text.tokens.count {
       let end = text.tokens[start...].firstIndex { $0.kind == .mark(UInt8(ascii: ";")) } ?? text.tokens.count
@@ -43,6 +48,7 @@ struct ClauseReader {
         if createsTable(start..<end) || text.has("alter", "table", at: start) {
           try readLaterClauses(ofTable: start..<end)
         }
+        readLaterForm(of: start..<end)
         try readLaterClauses(of: start..<end)
       }
       start = end + 1
@@ -65,6 +71,8 @@ struct ClauseReader {
       try readSplit(ofAlteration: statement)
     } else if text.isWord(start, "grant") {
       readMembershipOptions(of: statement)
+    } else if text.isWord(start, "revoke") {
+      readRevokedOption(at: start + 1)
     }
     for index in statement where text.isWord(index, "as") && text.has("of", "system", "time", at: index + 1) {
       try readSystemTime(at: index)
@@ -86,6 +94,29 @@ struct ClauseReader {
       } else if text.isWord(index, "is") || text.isMark(index + 1, "(") {
         try JSONReader.read(at: index, of: statement, in: &self)
       }
+    }
+  }
+
+  /// Short forms of statements that PostgreSQL 15 has, too.
+  private mutating func readLaterForm(of statement: Range<Int>) {
+    let start = statement.lowerBound
+    let last = statement.upperBound - 1
+    if text.isWord(start, among: ["vacuum", "analyze", "analyse"]) {
+      // A table and its partitions get their statistics together, and a parent has none for its children.
+      for index in statement where text.isWord(index, "only") { text.blank(index) }
+    } else if text.isWord(start, "reindex") {
+      let kind = text.scan(start + 1..<statement.upperBound) { text, index in !text.isMark(index, "(") }
+      let isLast = kind == last || kind == last - 1 && text.isWord(last, "concurrently")
+      if isLast, text.isWord(kind, among: ["database", "system"]) {
+        text.insert(ClauseMark.unnamed.sql, before: last + 1)
+      }
+    } else if text.has("create", "statistics", at: start), text.isWord(start + 2, "on") || text.isMark(start + 2, "(") {
+      text.insert(ClauseMark.unnamed.sql, before: start + 2)
+    } else if text.has("alter", "domain", at: start), text.has("not", "null", at: last - 1) {
+      let add = text.has("add", "constraint", at: last - 4) ? last - 4 : last - 2
+      if text.isWord(add, "add") { text.replace(add..<last - 1, by: "SET") }
+    } else if text.has("alter", "statistics", at: start), text.has("statistics", "default", at: last - 1) {
+      text.replace(last, by: "-1")
     }
   }
 

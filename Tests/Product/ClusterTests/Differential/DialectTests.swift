@@ -125,6 +125,8 @@ extension ClusterTests {
         "ALTER TABLE t ADD CHECK (erf(k) < 1)", "ALTER TABLE t ALTER k SET DEFAULT random_normal()",
         "ALTER TABLE t ADD twice int GENERATED ALWAYS AS (k * 2)", "CREATE VIEW v AS SELECT k::text IS JSON FROM t",
         "CREATE TABLE r (k int4range, at daterange, UNIQUE (k, at WITHOUT OVERLAPS))",
+        "ALTER TABLE t ADD CHECK (k > 0) NOT ENFORCED", "ALTER TABLE t ADD n int NOT NULL NO INHERIT",
+        "ALTER TABLE t ADD name text COLLATE pg_c_utf8",
         "CREATE POLICY p ON t USING (to_oct(k) = '1')",
         "CREATE FUNCTION f() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN to_bin(1); END'",
       ])
@@ -161,6 +163,68 @@ extension ClusterTests {
         try old.execute("COMMIT")
         while try merger.nextResult(timeout: .seconds(60)) != nil {}
         #expect(try old.execute("SELECT v FROM t").rows == [["50"]])
+      }
+    }
+
+    @Test(
+      "of a new row and a shorter period that would leave it uncovered, the later one waits and fails",
+      arguments: [false, true], ["READ COMMITTED", "REPEATABLE READ"])
+    func periodRace(isInsertFirst: Bool, level: String) throws {
+      try withDatabase("periods") { old, connect in
+        try old.execute("ALTER DATABASE periods SET apus.postgres_version = 18")
+        let first = try connect("periods")
+        let second = try connect("periods")
+        try first.execute(
+          """
+          CREATE TABLE rates (item int4range, at int4range, PRIMARY KEY (item, at WITHOUT OVERLAPS));
+          CREATE TABLE offers (item int4range, at int4range, FOREIGN KEY (item, PERIOD at) REFERENCES rates);
+          INSERT INTO rates VALUES ('[1,2)', '[0,10)'), ('[1,2)', '[10,20)')
+          """)
+        let writes = [
+          "INSERT INTO offers VALUES ('[1,2)', '[5,15)')", "UPDATE rates SET at = '[12,20)' WHERE at @> 12",
+        ]
+        try first.execute("BEGIN ISOLATION LEVEL \(level); \(writes[isInsertFirst ? 0 : 1])")
+        try second.send("BEGIN ISOLATION LEVEL \(level); \(writes[isInsertFirst ? 1 : 0]); COMMIT")
+        try Wait.until("the second waits") { try old.execute("SELECT FROM pg_locks WHERE NOT granted").rows.count > 0 }
+        try first.execute("COMMIT")
+        let error = #expect(throws: PostgresError.self) { while try second.nextResult(timeout: .seconds(60)) != nil {} }
+        #expect(error?.sqlState == "23503")
+      }
+    }
+
+    @Test("a role that got CREATEROLE here has no more power in a database of dialect 15")
+    func weakerCreator() throws {
+      try withDatabase("creating") { old, connect in
+        try old.execute("ALTER DATABASE creating SET apus.postgres_version = 18")
+        try connect("creating").execute("CREATE ROLE weak_creator CREATEROLE; CREATE ROLE weak_stranger")
+        defer { _ = try? old.execute("RESET ROLE; DROP ROLE IF EXISTS weak_creator, weak_stranger, weak_heir") }
+        try old.execute("SET ROLE weak_creator; CREATE ROLE weak_heir CREATEROLE; GRANT weak_heir TO weak_creator")
+        for role in ["weak_creator", "weak_heir"] {
+          try old.execute("SET ROLE \(role)")
+          for sql in ["ALTER ROLE weak_stranger LOGIN", "GRANT pg_read_all_data TO \(role)"] {
+            #expect(state(of: sql, in: old) == "42501", "\(role): \(sql)")
+          }
+        }
+      }
+    }
+
+    @Test("a body in PL/pgSQL is bound on request, as far as its variables have types")
+    func boundBodies() throws {
+      try withDatabase("binding") { old, _ in
+        try old.execute("CREATE TABLE t (k int, v text[]); SET apus.check_plpgsql = on")
+        let bodies: KeyValuePairs<String, String?> = [
+          "SELECT v INTO own.v FROM t WHERE k = n; own.v[1] = f(n - 1); RETURN own.k + copy": nil,
+          "FOR any_row IN TABLE t LOOP n = any_row.k; END LOOP; RETURN n": nil,
+          "IF n < 0 THEN RETURN to_bin(n); END IF": "42883", "UPDATE t SET missing = copy": "42703",
+          "RETURN own.missing": "42703",
+        ]
+        for (body, expected) in bodies {
+          let sql = """
+            CREATE OR REPLACE FUNCTION f(n int) RETURNS int LANGUAGE plpgsql
+            AS $$DECLARE own t; copy n%TYPE = n; any_row record; BEGIN \(body); END$$
+            """
+          #expect(state(of: sql, in: old) == expected, "\(body)")
+        }
       }
     }
 

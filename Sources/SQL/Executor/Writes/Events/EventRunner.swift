@@ -206,12 +206,12 @@ final class EventRunner {
       guard let index = table.index(relation: queued.relation) else { return }
       try await RowStore(table, keyValues).settle(changes.compactMap(\.new), in: index)
     case .referring(let queued):
-      guard let key = table.foreignKey(queued, of: written) else { return }
+      guard let key = table.foreignKey(queued, of: written), key.isEnforced else { return }
       let rows = changes.compactMap(\.new)
       try await ForeignKeyChecks(key, of: table, keyValues).requireReferenced(by: rows)
       if gathers(table, by: key) { try await RowGathering(executor).gather(rows, of: table, by: key) }
     case .referenced(let queued, let former):
-      guard let child = catalog.tables[former.id], let key = child.foreignKey(queued, of: former),
+      guard let child = catalog.tables[former.id], let key = child.foreignKey(queued, of: former), key.isEnforced,
         let (kind, isOnDelete) = group.action
       else { return }
       if gathers(child, by: key) {

@@ -56,7 +56,7 @@ struct ForeignKeyChecks {
 
   private var hasProxyLocks: Bool {
     guard let parent = catalog.tables[key.referencedTable] else { return false }
-    return parent.keyLayout.hasProxyLocks && parent.partitioning == nil && parent.id != child.id
+    return parent.keyLayout.hasProxyLocks && parent.partitioning == nil && parent.id != child.id && !key.hasPeriod
   }
 
   // MARK: The referring side
@@ -95,6 +95,10 @@ struct ForeignKeyChecks {
     index: Int, error: SQLError?
   )] {
     if rows.isEmpty { return [] }
+    if key.hasPeriod {
+      return try await PeriodChecks(key, of: child, keyValues).violations(by: rows, asksSnapshot: asksSnapshot)
+        .map { ($0.index, $0.error) }
+    }
     let keys = try subject.referencedKeys(in: catalog)
     let references = References(of: rows, by: keys)
     if keys.partitionNumbers != nil {
@@ -207,9 +211,7 @@ struct ForeignKeyChecks {
   func requireUnreferenced(_ keys: [GoneKeys.Key], of table: TableDescriptor, mayComeBack: Bool, in dialect: Dialect)
     async throws(SQLError)
   {
-    // Mostly no row refers to a deleted key, and keys that pass between rows are all there.
-    if mayComeBack, keys[0].new == nil, try await firstRow(referringTo: keys) == nil { return }
-    guard let row = try await firstRow(referringTo: mayComeBack ? try await absent(keys) : keys) else { return }
+    guard let row = try await blockingRow(of: keys, mayComeBack: mayComeBack) else { return }
     let compared = key.comparedTypes(of: child, in: catalog)
     let values = zip(key.columns, key.referencedColumns).map { own, referenced in
       let value = compared[own].map(row[own].groupable) ?? row[own]
@@ -226,6 +228,17 @@ struct ForeignKeyChecks {
     (error.schema, error.table, error.constraint) = (child.schema, child.name, key.name)
     error.partition = key.scope?.numbers.first
     throw error
+  }
+
+  /// A row with the values of a key that may not go.
+  private func blockingRow(of keys: [GoneKeys.Key], mayComeBack: Bool) async throws(SQLError) -> Row? {
+    if key.hasPeriod {
+      return try await PeriodChecks(key, of: child, keyValues).firstReferenced(among: keys)
+        .map { child.row(of: $0.old, at: key.columns) }
+    }
+    // Mostly no row refers to a deleted key, and keys that pass between rows are all there.
+    if mayComeBack, keys[0].new == nil, try await firstRow(referringTo: keys) == nil { return nil }
+    return try await firstRow(referringTo: mayComeBack ? try await absent(keys) : keys)
   }
 
   private func absent(_ keys: [GoneKeys.Key]) async throws(SQLError) -> [GoneKeys.Key] {

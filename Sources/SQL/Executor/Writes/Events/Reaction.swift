@@ -215,12 +215,13 @@ final class Reaction: Sendable {
 
 extension TableDescriptor {
   /// The foreign keys that some of its new rows have to keep.
-  var checkedKeys: [ForeignKey] { foreignKeys.filter { !skipsKey(enabledIn: $0.enabledIn.referring) } }
+  var checkedKeys: [ForeignKey] { foreignKeys.filter { $0.isEnforced && !skipsKey(enabledIn: $0.enabledIn.referring) } }
 
   func isPlaced(by key: ForeignKey) -> Bool { parentKey?.name == key.name }
 
   /// What holds of one of its foreign keys. The key that places its rows cannot be turned off: it then only waits for the commit.
   fileprivate func kept(_ key: ForeignKey, isSkipped: Bool) -> ForeignKey? {
+    guard key.isEnforced else { return nil }
     guard isSkipped else { return key }
     guard isPlaced(by: key) else { return nil }
     var lenient = key

@@ -23,7 +23,7 @@ struct CheckAhead {
     mayCheck: (_ place: Int, _ referenced: TableID, ForeignKeyChecks) -> Bool
   ) {
     for (place, reaction) in operation.reactions.enumerated() {
-      guard let subject = reaction.referring else { continue }
+      guard let subject = reaction.referring, !subject.key.hasPeriod else { continue }
       let own = ForeignKeyChecks(subject, store.keyValues)
       guard mayCheck(place, subject.key.referencedTable, own) else { continue }
       let indices = changes.indices.filter { reaction.concerns(changes[$0]) }

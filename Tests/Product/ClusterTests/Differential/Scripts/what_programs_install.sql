@@ -60,3 +60,11 @@ ALTER FUNCTION unaccent(text) STABLE
 CREATE INDEX ON towns (unaccent(name)) -- fails
 INSERT INTO towns VALUES ('Genève')
 SELECT name FROM towns WHERE lower(unaccent(name)) = 'geneve'
+-- One IMMUTABLE wrapper of a stable function takes the result of another.
+CREATE FUNCTION joined_tags(text[]) RETURNS text LANGUAGE sql IMMUTABLE AS $$SELECT array_to_string($1, '|')$$
+CREATE FUNCTION marked_tags(text) RETURNS text LANGUAGE plpgsql IMMUTABLE AS $$BEGIN RETURN concat('#', $1); END$$
+CREATE TABLE tagged_events (tags text[])
+CREATE UNIQUE INDEX ON tagged_events (marked_tags(lower(joined_tags(tags))))
+INSERT INTO tagged_events VALUES ('{a,B}')
+INSERT INTO tagged_events VALUES ('{A|b}') -- fails
+CREATE INDEX ON tagged_events (marked_tags(array_to_string(tags, ''))) -- fails

@@ -18,3 +18,12 @@ CREATE STATISTICS pairs ON name, rank FROM parents;
 INSERT INTO parents (name, size) VALUES ('a', 1), ('b', 2);
 INSERT INTO app.children VALUES (1, 1, NULL);
 INSERT INTO events VALUES (1, '2020-05-05', 'x'), (2, '2030-01-01', NULL);
+CREATE TABLE rates (item int4range, valid daterange, PRIMARY KEY (item, valid WITHOUT OVERLAPS));
+CREATE TABLE rents (LIKE rates INCLUDING ALL, EXCLUDE USING gist (item WITH =, valid WITH -|-)) PARTITION BY LIST (item);
+CREATE TABLE all_rents PARTITION OF rents DEFAULT;
+CREATE TABLE offers (
+  item int4range, valid daterange, price int CHECK (price > 0) NOT ENFORCED, parent int REFERENCES parents NOT ENFORCED,
+  note text NOT NULL NO INHERIT, FOREIGN KEY (item, PERIOD valid) REFERENCES rates);
+INSERT INTO rates VALUES ('[1,2)', '(,)');
+INSERT INTO offers VALUES ('[1,2)', '[2020-01-01,)', -1, 77, 'x'), (NULL, NULL, NULL, NULL, 'y');
+ALTER TABLE offers ADD CONSTRAINT priced NOT NULL price NOT VALID;

@@ -66,3 +66,11 @@ INSERT INTO younger VALUES (1)
 ALTER TABLE elder ADD PRIMARY KEY (id, at WITHOUT OVERLAPS) -- fails
 ALTER TABLE elder ALTER a DROP NOT NULL
 INSERT INTO younger VALUES (NULL)
+-- A child may compute a generated column in its own way.
+CREATE TABLE measured (a int, twice int GENERATED ALWAYS AS (a * 2) STORED, plain int)
+CREATE TABLE remeasured (twice int GENERATED ALWAYS AS (a * 20) STORED) INHERITS (measured)
+CREATE TABLE mismeasured (plain int GENERATED ALWAYS AS (a) STORED) INHERITS (measured) -- fails
+CREATE TABLE mismeasured (twice int GENERATED ALWAYS AS (a) VIRTUAL) INHERITS (measured) -- fails
+INSERT INTO remeasured VALUES (1)
+UPDATE measured SET a = 2 RETURNING *
+CREATE VIEW paired AS SELECT (a, plain) FROM measured -- fails
