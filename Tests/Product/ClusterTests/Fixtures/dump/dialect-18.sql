@@ -19,7 +19,9 @@ INSERT INTO parents (name, size) VALUES ('a', 1), ('b', 2);
 INSERT INTO app.children VALUES (1, 1, NULL);
 INSERT INTO events VALUES (1, '2020-05-05', 'x'), (2, '2030-01-01', NULL);
 CREATE TABLE rates (item int4range, valid daterange, PRIMARY KEY (item, valid WITHOUT OVERLAPS));
-CREATE TABLE rents (LIKE rates INCLUDING ALL, EXCLUDE USING gist (item WITH =, valid WITH -|-)) PARTITION BY LIST (item);
+CREATE TABLE rents (
+  item int4range, valid daterange, PRIMARY KEY (item, valid WITHOUT OVERLAPS), EXCLUDE USING gist (item WITH =, valid WITH -|-)
+) PARTITION BY LIST (item);
 CREATE TABLE all_rents PARTITION OF rents DEFAULT;
 CREATE TABLE offers (
   item int4range, valid daterange, price int CHECK (price > 0) NOT ENFORCED, parent int REFERENCES parents NOT ENFORCED,
