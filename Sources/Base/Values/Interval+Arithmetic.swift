@@ -22,7 +22,7 @@ extension Interval {
   package func negated() throws(SQLError) -> Interval {
     guard isFinite else { return months < 0 ? .infinity : .negativeInfinity }
     guard months != .min, days != .min, microseconds != .min else { throw .intervalOutOfRange }
-    return Interval(months: -months, days: -days, microseconds: -microseconds)
+    return try Interval(months: -months, days: -days, microseconds: -microseconds).asFinite()
   }
 
   package func adding(_ other: Interval) throws(SQLError) -> Interval {
@@ -34,7 +34,7 @@ extension Interval {
     let (d, dOverflow) = days.addingReportingOverflow(other.days)
     let (u, uOverflow) = microseconds.addingReportingOverflow(other.microseconds)
     if mOverflow || dOverflow || uOverflow { throw .intervalOutOfRange }
-    return Interval(months: m, days: d, microseconds: u)
+    return try Interval(months: m, days: d, microseconds: u).asFinite()
   }
 
   package func subtracting(_ other: Interval) throws(SQLError) -> Interval {
@@ -44,7 +44,7 @@ extension Interval {
     let (d, dOverflow) = days.subtractingReportingOverflow(other.days)
     let (u, uOverflow) = microseconds.subtractingReportingOverflow(other.microseconds)
     if mOverflow || dOverflow || uOverflow { throw .intervalOutOfRange }
-    return Interval(months: m, days: d, microseconds: u)
+    return try Interval(months: m, days: d, microseconds: u).asFinite()
   }
 
   /// - Parameter dialect: from 18 on, an infinite factor gives an infinite interval.
@@ -83,7 +83,13 @@ extension Interval {
     guard let totalDays = Int32(exactly: Int(wholeDays) + Int(monthRest) + carriedDays),
       let total = Int64(exactly: (scale(Double(microseconds)) + secondRest * 1_000_000).rounded(.toNearestOrEven))
     else { throw .intervalOutOfRange }
-    return Interval(months: wholeMonths, days: totalDays, microseconds: total)
+    return try Interval(months: wholeMonths, days: totalDays, microseconds: total).asFinite()
+  }
+
+  /// A computation with finite values must not reach the fields of an infinity.
+  private func asFinite() throws(SQLError) -> Interval {
+    guard isFinite else { throw .intervalOutOfRange }
+    return self
   }
 
   /// `justify_hours`: whole 24 hours become days.

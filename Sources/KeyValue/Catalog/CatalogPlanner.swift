@@ -356,7 +356,7 @@ package struct CatalogPlanner: Sendable {
         throw SQLError(.undefinedTable, "a table was dropped while it was to be truncated")
       }
       guard !table.isFrozen else { throw .beingRewritten(table.name) }
-      if !isLoad, let user = catalog.holdersOfKeys(toRowsOf: table, besides: Set(ids)).first {
+      if !isLoad, let user = catalog.holdersOfKeys(toRowsOf: table, besides: Set(ids), countsAll: false).first {
         throw .cannotTruncate(table.name, referencedBy: user.name)
       }
     }

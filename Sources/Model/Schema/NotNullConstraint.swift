@@ -48,6 +48,11 @@ extension TableDescriptor {
     checks.first { $0.isNotNull && scope(of: $0) == nil && $0.expression.columnsUsed.contains(position) }
   }
 
+  package func passesOnNotNull(of column: String) -> Bool {
+    guard let position = position(ofColumnNamed: column) else { return false }
+    return notNullCheck(at: position)?.isInheritable ?? columns[position].isNotNull
+  }
+
   package func notNullConstraint(named name: String) -> NotNullConstraint? {
     notNullConstraints.first { $0.name == name }
   }

@@ -106,6 +106,10 @@ struct AttachedTable {
     where relation.tablespace != given.tablespace {
       parts.append("tablespace of index \"\(relation.name)\"")
     }
+    for own in given.checks
+    where own.isEnforced && table.checks.contains(where: { $0.name == own.name && !$0.isEnforced }) {
+      parts.append("enforced constraint \"\(own.name)\"")
+    }
     for trigger in given.triggers where !trigger.suitsPartition { parts.append("trigger \"\(trigger.name)\"") }
     guard let part = parts.first else { return }
     throw .unsupported(

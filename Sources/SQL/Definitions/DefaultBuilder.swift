@@ -67,7 +67,8 @@ struct DefaultBuilder {
   private static func sql(
     _ syntax: ExpressionSyntax, _ given: Expression, assigned: Expression, columns: [String], _ binder: ExpressionBinder
   ) -> String {
-    let deparser = Deparser(columns: columns)
+    var deparser = Deparser(columns: columns)
+    deparser.dialect = binder.context.dialect
     return given.type.kind == .unknown
       ? deparser.text(assigned) : binder.storedText(of: syntax, boundAs: given, by: deparser)
   }

@@ -90,6 +90,9 @@ extension Definer {
     {
       return false
     }
+    if case .validateConstraint(let name)? = alterations.first, catalog.presented(table).column(markedBy: name) != nil {
+      return false
+    }
     // A view may need the key.
     if case .dropConstraint(let name, _, _)? = alterations.first, table.index(named: name)?.isPrimaryKey == true {
       return false

@@ -253,6 +253,7 @@ extension Definer {
     }
     if let check = table.checks.first(where: { $0.name == name }) {
       if check.isValidated { return }
+      if let column = table.column(markedBy: name) { return try await setNotNull(true, column, of: table, changes) }
       try await requireAll(table.id, check, changes)
       return try await markValidated(name, of: table.id, changes)
     }

@@ -247,7 +247,10 @@ extension Definer {
     try await changes.redefine(table.id) { table throws(SQLError) in
       guard let position = table.position(ofColumn: column.id) else { return }
       table.columns[position].isNotNull = isNotNull
-      if isNotNull, let check { table.columns[position].notNullName = check.name }
+      if isNotNull, let check {
+        table.columns[position].notNullName = check.name
+        table.comments[.constraint(check.name)] = current.comments[.constraint(check.name)]
+      }
       guard !isNotNull, let name = table.columns[position].notNullName else { return }
       table.comments[.constraint(name)] = nil
       table.columns[position].notNullName = nil

@@ -101,8 +101,8 @@ extension Definer {
     context.isStored = isStored
     let made = try PartitionKeyBuilder(context: context, table: table).partitioning(syntax)
     if table.hasUserKey { try table.requirePartitionKeys([made], among: table.keyPositions, "PRIMARY KEY") }
-    for index in table.indexes where index.isUnique && !index.isGlobal {
-      try table.requirePartitionKeys([made], among: index.keys.compactMap(\.column), "UNIQUE")
+    for index in table.indexes where index.isUnique && !index.isGlobal || index.isExclusion {
+      try table.requirePartitionKeys([made], among: index.equalColumns, index.isUnique ? "UNIQUE" : "EXCLUDE")
     }
     return made
   }

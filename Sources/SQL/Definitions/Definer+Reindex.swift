@@ -74,6 +74,8 @@ extension Definer {
     case .index(let relation): return try index(named: relation).map { [$0] } ?? []
     case .table(let relation):
       if let object = context.object(relation), object.partition != nil { return indexes(ofPartition: object) }
+      // A system relation has no index. `reindexdb` names those of `information_schema`.
+      if case .view = try context.relation(relation) { return [] }
       return try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
         .table(relation, orMaterializedView: true).indexes
     case .schema(let name):

@@ -33,9 +33,9 @@ extension Definer {
       // The lock keeps other transactions from adding a foreign key or a row.
       if let table = try changes.table(id).partition?.table { try await changes.lock(table) }
       let object = try changes.table(id)
-      while let user = changes.catalog.holdersOfKeys(toRowsOf: object, besides: Set(tables + partitions.map(\.id)))
-        .first
-      {
+      while let user = changes.catalog.holdersOfKeys(
+        toRowsOf: object, besides: Set(tables + partitions.map(\.id)), countsAll: cascade
+      ).first {
         guard cascade else { throw .cannotTruncate(object.name, referencedBy: user.name) }
         try await notice(SQLError(SQLState(code: "00000"), "truncate cascades to table \"\(user.name)\""), .notice)
         if user.partition == nil { tables.append(user.id) } else { partitions.append(user) }

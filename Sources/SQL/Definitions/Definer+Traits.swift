@@ -41,7 +41,9 @@ extension Definer {
     guard let index = table.index(named: name) else {
       throw SQLError(.undefinedObject, "index \"\(name)\" for table \"\(table.name)\" does not exist")
     }
-    let isOfValues = index.userKeys(of: table).allSatisfy { $0.column.map { table.columns[$0].isNotNull } ?? false }
+    let isOfValues = index.userKeys(of: table).allSatisfy {
+      $0.column.map { table.columns[$0].isNotNull || table.notNullCheck(at: $0) != nil } ?? false
+    }
     guard index.isUnique || index.isTemporal, index.predicate == nil, isOfValues else {
       throw SQLError(.wrongObjectType, "index \"\(name)\" cannot be used as replica identity")
     }

@@ -7,9 +7,9 @@ extension SchemaChanges {
   /// Compares the rows that are there with each other, once all have their entries. It takes the locks that writers take, since
   /// a writer may have made its own check while entries were missing.
   /// - Throws: 23P01 for a conflict.
-  func validateExclusion(_ relation: TableID, of id: TableID) async throws(SQLError) {
+  func validateExclusion(_ relation: TableID, of id: TableID, in scope: PartitionScope? = nil) async throws(SQLError) {
     let changes = self
-    try await scan(id) { (rows, table, transaction) throws(SQLError) in
+    try await scan(id, scope: scope) { (rows, table, transaction) throws(SQLError) in
       guard let index = table.index(relation: relation) else {
         throw SQLError(.undefinedObject, "the constraint was dropped by another statement")
       }

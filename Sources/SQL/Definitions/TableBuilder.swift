@@ -184,7 +184,9 @@ struct TableBuilder {
     let made = columns
     let places = source.columns.map { column in made.firstIndex { $0.name == column.name } ?? 0 }
     func moved(_ expression: Expression) -> Expression { expression.mapColumns { places[$0] } }
-    for given in source.checks where given.isNotNull || like.options.contains(.constraints) {
+    // A partition that is being detached gets its checks later, and its rows may break one that is NOT VALID.
+    let copiesNotNulls = source.name != Succession.formerName(of: source)
+    for given in source.checks where given.isNotNull && copiesNotNulls || like.options.contains(.constraints) {
       var check = given
       check.expression = moved(given.expression)
       check.isValidated = given.isEnforced
@@ -214,7 +216,7 @@ struct TableBuilder {
         name: context.freeRelationName(
           tableName, index.isPrimaryKey ? [] : names,
           index.isPrimaryKey
-            ? "pkey" : index.isExclusion && !index.isTemporal ? "excl" : index.isConstraint ? "key" : "idx",
+            ? "pkey" : index.isExclusion ? "excl" : index.isConstraint ? "key" : "idx",
           schema: builder.table.schema
         ) { name in builder.takenNames.contains(name) }, isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
         isConstraint: index.isConstraint, keys: keys, includes: index.includes.map { places[$0] },

@@ -59,6 +59,7 @@ package struct MembershipSyntax: Sendable {
   package var inherits: Bool?
   package var maySet: Bool?
   package var grantor: RoleSyntax?
+  package var cascade = false
 
   package var namesOption: Bool { isAdmin != nil || inherits != nil || maySet != nil }
 }

@@ -62,11 +62,10 @@ extension TreeReader {
         throw SQLError("0LP01", "column names cannot be included in GRANT/REVOKE ROLE")
       }
       let (isGrant, grantor) = (body.bool("is_grant"), body["grantor"].map { role($0) })
-      // No membership depends on that of its grantor.
-      body["behavior"]?.skip()
       var change = MembershipSyntax(
         roles: granted.map { .named($0.name ?? "") }, members: roles(body.list("grantee_roles")),
-        isGrant: isGrant, isAdmin: try namesAdminOption(body) ? isGrant : nil, grantor: grantor)
+        isGrant: isGrant, isAdmin: try namesAdminOption(body) ? isGrant : nil, grantor: grantor,
+        cascade: isCascade(body))
       for option in clauses.membershipOptions where holds(option.offset) {
         switch option.name {
         case "admin": change.isAdmin = option.isOn

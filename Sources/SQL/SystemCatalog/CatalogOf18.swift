@@ -72,7 +72,9 @@ enum CatalogOf18 {
       case .oid(let grantor) = row("grantor"),
       let member = input.catalog.roleObject(RoleID(id))?.role
     else { return nil }
-    return member.memberships.first { $0.role.rawValue == role && $0.grantor.rawValue == grantor }.map { (member, $0) }
+    return member.memberships.first {
+      $0.role.rawValue == role && input.catalog.laterGrantor(of: $0).rawValue == grantor
+    }.map { (member, $0) }
   }
 
   /// -1 has become NULL.

@@ -113,12 +113,7 @@ extension CatalogSnapshot {
   /// The parents from which a table has a check or a `NOT NULL`.
   func parents(passing listed: ListedConstraint) -> [TableDescriptor] {
     guard listed.kind == .notNull else { return parents(of: listed.table, passing: .check(listed.name)) }
-    return parents(of: listed.table).filter { parent in
-      guard let position = parent.position(ofColumnNamed: listed.table.columns[listed.columns[0]].name) else {
-        return false
-      }
-      return parent.notNullCheck(at: position)?.isInheritable ?? parent.columns[position].isNotNull
-    }
+    return parents(of: listed.table).filter { $0.passesOnNotNull(of: listed.table.columns[listed.columns[0]].name) }
   }
 
   /// All rows that `pg_constraint` has for a table or a partition.

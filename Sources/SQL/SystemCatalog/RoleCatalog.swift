@@ -81,8 +81,9 @@ enum RoleCatalog {
 
   private static let members = VirtualTable("pg_auth_members", ["roleid", "member", "grantor", "admin_option"]) {
     input in
-    memberships(input.catalog).map {
-      [.oid($1.role.rawValue), .oid($0.rawValue), .oid($1.grantor.rawValue), .bool($1.isAdmin)]
+    memberships(input.catalog).map { member, given in
+      let grantor = input.facts.dialect >= .postgres18 ? input.catalog.laterGrantor(of: given) : given.grantor
+      return [.oid(given.role.rawValue), .oid(member.rawValue), .oid(grantor.rawValue), .bool(given.isAdmin)]
     }
   }
 

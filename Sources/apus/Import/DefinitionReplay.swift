@@ -191,7 +191,7 @@ final class DefinitionReplay {
   {
     let failure = try trial.refusal(
       of: """
-        BEGIN; SET LOCAL check_function_bodies = on; SET LOCAL apus.check_plpgsql = \(bindsPrograms);
+        BEGIN; SET LOCAL search_path TO DEFAULT; SET LOCAL check_function_bodies = on; SET LOCAL apus.check_plpgsql = \(bindsPrograms);
         CREATE OR REPLACE\(statement.trimmingPrefix("CREATE"))
         """)
     try trial.execute("ROLLBACK")

@@ -48,13 +48,17 @@ struct ImportDatabase {
 
   private var trialName: String { SQLText.quotedIdentifier(trial.database) }
 
+  func dialect(forSourceOf release: Int) -> Dialect {
+    (exists ? server.release : release) > 15 ? .postgres18 : .postgres15
+  }
+
   /// Takes the place of one that an interrupted run has left.
   /// - Parameter options: it gets the first ones that Apus takes, or none.
   /// - Parameter release: of the source. A new database gets the dialect that has all of it, if the cluster's version allows that.
   func beginTrial(options: [String], release: Int) throws(PostgresError) -> PostgresConnection {
     try dropTrial()
     try createTrial(options: options)
-    let dialect: Dialect = (exists ? server.release : release) > 15 ? .postgres18 : .postgres15
+    let dialect = dialect(forSourceOf: release)
     let choice = dialect == .postgres15 ? "RESET \(Dialect.setting)" : "SET \(Dialect.setting) = \(dialect.name)"
     _ = try server.refusal(of: "ALTER DATABASE \(trialName) \(choice)")
     return try .forDestination(trial)

@@ -89,10 +89,14 @@ struct ImportRoles {
   func facts(in apus: PostgresConnection) throws(PostgresError) -> [String: String] {
     let own = Set(names)
     let groups = own.union(["pg_read_all_data", "pg_write_all_data"])
-    return try Self.facts(at: apus).filter {
-      own.contains($1.role) || groups.contains($1.group) && !atSource.contains($0)
+    var found: [String: String] = [:]
+    for (name, fact) in try Self.facts(at: apus)
+    where own.contains(fact.role) || groups.contains(fact.group) && !atSource.contains(name) {
+      // A database of dialect 15 does not show INHERIT and SET of a membership.
+      let shown = facts[name]?.replacing(/( WITH|,) (INHERIT|SET) (true|false)/, with: "")
+      found[name] = apus.release < 16 && shown == fact.statement ? facts[name] : fact.statement
     }
-    .mapValues(\.statement)
+    return found
   }
 
   /// What Apus lacks, by name.

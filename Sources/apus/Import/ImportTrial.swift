@@ -27,7 +27,9 @@ struct ImportTrial {
     let original = try Inventory(of: source.server)
     let tables = try source.tables()
     say("The source has \(tables.count) tables. Looking for what stands in the way.")
-    let inspection = try SourceInspection(of: source, tables, copiesDefinitions: dump != nil)
+    let inspection = try SourceInspection(
+      of: source, tables, copiesDefinitions: dump != nil,
+      isFor18: database.dialect(forSourceOf: source.release) == .postgres18)
     findings = inspection.findings
     if !resumes { try inspectDestination(for: tables, mustHaveThem: dump == nil) }
     guard let dump, inspection.isReadable else {

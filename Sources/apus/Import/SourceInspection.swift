@@ -4,14 +4,19 @@ import Subscriptions
 /// Finds what stands in an import's way in the source's settings, rights and values. It only reads.
 struct SourceInspection {
   private let source: ImportSource
+  /// Whether the destination has dialect 18, or will get it.
+  private let isFor18: Bool
   private(set) var findings = ImportFindings()
   /// Otherwise `pg_dump` fails, too.
   private(set) var isReadable = true
 
   private var server: PostgresConnection { source.server }
 
-  init(of source: ImportSource, _ tables: [ImportSource.Table], copiesDefinitions: Bool) throws(PostgresError) {
+  init(of source: ImportSource, _ tables: [ImportSource.Table], copiesDefinitions: Bool, isFor18: Bool)
+    throws(PostgresError)
+  {
     self.source = source
+    self.isFor18 = isFor18
     try inspectServer()
     findings.notes += try Self.notes(onSettingsOf: source)
     try inspectRights()
@@ -120,12 +125,16 @@ struct SourceInspection {
       at: try server.values("SELECT evtname FROM pg_event_trigger WHERE evtenabled IN ('A', 'R')"),
       "These event triggers are enabled ALWAYS or REPLICA, and would fire for the import's own statements. \(advice)")
     findings.note(
-      try server.values(
-        "SELECT DISTINCT conname FROM pg_constraint WHERE contype = 'n' AND conname !~ '_not_null[0-9]*$' ORDER BY 1"),
+      isFor18
+        ? []
+        : try server.values(
+          "SELECT DISTINCT conname FROM pg_constraint WHERE contype = 'n' AND conname !~ '_not_null[0-9]*$' ORDER BY 1"),
       "These NOT NULL constraints hold in Apus, but keep their names only on the tables of a database of dialect 18")
     let checks = """
       SELECT format('%I on %s', conname, conrelid::regclass), conrelid::regclass::text, format('NOT (%s)', pg_get_expr(conbin, conrelid))
       FROM pg_constraint WHERE contype = 'c' AND NOT convalidated AND conrelid IN (\(Self.tables)) \(source.release >= 18 ? "AND conenforced" : "")
+      UNION ALL SELECT format('%I on %s', conname, conrelid::regclass), conrelid::regclass::text, format('%I IS NULL', attname)
+      FROM pg_constraint JOIN pg_attribute ON attrelid = conrelid AND attnum = conkey[1] WHERE contype = 'n' AND NOT convalidated AND conrelid IN (\(Self.tables))
       UNION ALL SELECT format('%I of %s in %s.%I', conname, contypid::regtype, attrelid::regclass, attname),
         format('(SELECT %I AS value FROM %s) t', attname, attrelid::regclass), format('NOT (%s)', pg_get_expr(conbin, 0))
       FROM pg_constraint JOIN pg_attribute ON atttypid = contypid WHERE contypid <> 0 AND NOT convalidated AND attrelid IN (\(Self.tables))
@@ -144,8 +153,8 @@ struct SourceInspection {
       FROM pg_attribute JOIN pg_type t ON t.oid = atttypid WHERE 'interval'::regtype IN (t.oid, typelem, typbasetype) AND attrelid IN (\(Self.tables))
       """
     findings.stop(
-      at: source.release >= 17 ? try withRows(intervals) : [],
-      "These columns have infinite intervals, which Apus lacks. Store NULL or a long interval instead")
+      at: source.release >= 17 && !isFor18 ? try withRows(intervals) : [],
+      "These columns have infinite intervals, which need a database of dialect 18")
     // Neither function fetches a long value. Even compressed, 32 MiB take more than 100 kB.
     let large = """
       SELECT attrelid::regclass, 'ONLY ' || attrelid::regclass, string_agg(format('coalesce(%s(%I), 0)::bigint',

@@ -94,7 +94,7 @@ class Import:
         status, said = self.start(log, *options).wait(600), (self.site.home / f"{log}.log").read_text()
         require(status == 1 and all(said.count(text) == 1 for text in texts), f"{log} has to name {texts} once:\n{said}")
 
-    def refuse_locales_and_intervals(self) -> None:
+    def refuse_locales_and_unproven_rows(self) -> None:
         for name, locale, finding in (
             ("ruled", "LOCALE_PROVIDER icu ICU_LOCALE 'en' ICU_RULES '&a < g'", "with the rules &a < g"),
             ("unicode", "LOCALE_PROVIDER builtin BUILTIN_LOCALE 'PG_UNICODE_FAST'", "as PG_UNICODE_FAST does"),
@@ -102,8 +102,9 @@ class Import:
             self.sql(self.address("apus"), f"CREATE DATABASE {name} OWNER keeper TEMPLATE template0 {locale}")
             self.require_refusal(name, [self.address("mover", name), "--check"], finding)
             self.sql(self.address("apus"), f"DROP DATABASE {name} WITH (FORCE)")
-        self.sql(self.source, "CREATE TABLE waits AS SELECT interval 'infinity' AS span")
-        self.require_refusal("infinite", [self.address("mover"), "--check"], "infinite intervals", "waits.span")
+        self.sql(self.source, "CREATE TABLE waits AS SELECT interval 'infinity' AS span, NULL::int AS size")
+        self.sql(self.source, "ALTER TABLE waits ADD CONSTRAINT sized NOT NULL size NOT VALID")
+        self.require_refusal("unproven", [self.address("mover"), "--check"], "are NOT VALID", "sized on")
         self.sql(self.source, "DROP TABLE waits")
 
     def await_large_copy(self) -> None:
@@ -162,7 +163,7 @@ class Import:
         self.start_source()
         if self.release >= 18:
             self.sql(self.source, "ALTER TABLE customers ADD twice bigint GENERATED ALWAYS AS (id * 2)")
-            self.refuse_locales_and_intervals()
+            self.refuse_locales_and_unproven_rows()
         self.copy_under_faults()
         self.migrate_and_finish()
         self.compare_dumps()

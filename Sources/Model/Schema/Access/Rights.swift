@@ -82,10 +82,7 @@ package struct Rights: Sendable {
   }
 
   package func isAdmin(of other: RoleID) -> Bool {
-    isSuperuser
-      || catalog.roles(of: role, by: .membership).contains { member in
-        catalog.roleObject(member)?.role?.memberships.contains { $0.role == other && $0.isAdmin } ?? false
-      }
+    isSuperuser || catalog.roles(of: role, by: .membership).contains { catalog.isDirectAdmin($0, of: other) }
   }
 
   // MARK: Objects

@@ -234,6 +234,16 @@ extension CatalogSnapshot {
     return found
   }
 
+  /// Whether a role has the `ADMIN OPTION` for another one by a membership of its own.
+  package func isDirectAdmin(_ member: RoleID, of role: RoleID) -> Bool {
+    roleObject(member)?.role?.memberships.contains { $0.role == role && $0.isAdmin } == true
+  }
+
+  /// The grantor by the rules of PostgreSQL 16, where it has to be an admin of the role, or else the first superuser.
+  package func laterGrantor(of membership: RoleDescriptor.Membership) -> RoleID {
+    isDirectAdmin(membership.grantor, of: membership.role) ? membership.grantor : .superuser
+  }
+
   /// Plain membership: being a superuser does not count.
   package func isMember(_ user: String, of role: String) -> Bool {
     guard let user = roleObject(named: user), let role = roleObject(named: role) else { return false }

@@ -36,7 +36,7 @@ extension TableDescriptor {
         id: index.relation == TableID(0) ? id(of: .primaryKeyIndex) : index.relation, name: index.name,
         role: index.role, scope: scope(of: index),
         columns: index.isPrimaryKey ? [] : keys + index.includes.map { columns[$0].name },
-        isExclusion: index.isExclusion && !index.isTemporal)
+        isExclusion: index.isExclusion)
     }
     for check in checks where check.notNullPosition == nil {
       all.append(

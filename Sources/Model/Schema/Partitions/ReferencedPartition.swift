@@ -32,8 +32,12 @@ extension CatalogSnapshot {
   }
 
   /// The tables and partitions whose rows may refer to those of an object, unless they or their tables are among the others.
-  package func holdersOfKeys(toRowsOf object: TableDescriptor, besides others: Set<TableID>) -> [TableDescriptor] {
+  /// - Parameter countsAll: whether keys count that are `NOT ENFORCED`.
+  package func holdersOfKeys(toRowsOf object: TableDescriptor, besides others: Set<TableID>, countsAll: Bool = true)
+    -> [TableDescriptor]
+  {
     foreignKeys(toRowsOf: object, besides: others).flatMap { user, key -> [TableDescriptor] in
+      guard key.isEnforced || countsAll else { return [] }
       guard let scope = key.scope else { return [user] }
       return partitions(of: user).filter { own in
         !own.isDivided && !others.contains(own.id) && own.partition.map { scope.numbers.contains($0.number) } == true

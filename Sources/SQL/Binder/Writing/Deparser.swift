@@ -3,6 +3,8 @@ import Values
 
 /// Writes expressions as SQL, in the form of PostgreSQL's `pg_get_expr`: operators in brackets, constants with their type.
 package struct Deparser {
+  /// Only dialect 18 writes an interval as infinite.
+  package var dialect = Dialect.postgres15
   /// What stands for each of the input row's columns.
   private let columns: [String]
   /// The same for further columns, by their ids.
@@ -84,7 +86,9 @@ package struct Deparser {
   private func constant(_ datum: Datum, _ type: SQLType) -> String {
     let typeName = Self.name(ofConstant: type)
     if datum.isNull { return "NULL::\(typeName)" }
-    let value = TextFormat.text(datum, as: type)
+    var format = FormatSettings.standard
+    format.dialect = dialect
+    let value = TextFormat.text(datum, as: type, settings: format)
     switch datum {
     case .bool(let isTrue): return isTrue ? "true" : "false"
     case .int4: return value.hasPrefix("-") ? "'\(value)'::integer" : value

@@ -226,6 +226,7 @@ struct Spelling {
     }
     var format = FormatSettings.standard
     format.names = reader?.context.format.names
+    format.dialect = reader?.context.dialect ?? format.dialect
     let element = literal.type.kind.element ?? literal.type.kind
     let kind = element.rangeSubtype ?? element
     var value = text

@@ -46,8 +46,9 @@ extension Definer {
     case .alterEnumeration(let relation, _), .alterDomain(let relation, _): try requireOwnership(of: relation)
     case .refreshView(let relation, _, _), .reindex(.index(let relation)), .reindex(.table(let relation)):
       if let object = try named(relation), !rights.maintains(object) { try rights.requireOwnership(of: object) }
-    case .reindex(.schema(let name)): if !rights.owns(ownDatabase) { try requireOwnership(ofSchema: name) }
-    case .reindex(.database): try rights.requireOwnership(of: ownDatabase)
+    case .reindex(.schema(let name)):
+      if !rights.owns(ownDatabase), !rights.hasPrivileges(of: .maintain) { try requireOwnership(ofSchema: name) }
+    case .reindex(.database): if !rights.hasPrivileges(of: .maintain) { try rights.requireOwnership(of: ownDatabase) }
     case .alterFunction(let name, let change):
       guard let function = try requireOwnership(of: name) else { return }
       if change.name != nil || change.schema != nil { try requireCreation(in: change.schema ?? function.schema) }

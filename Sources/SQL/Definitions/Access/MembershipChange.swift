@@ -25,6 +25,8 @@ struct MembershipChange {
     definer.facts.dialect >= .postgres18 || !rights.isSuperuser && rights.attributes.managesOnlyOwnRoles
   }
 
+  private var managesAll: Bool { rights.isSuperuser || rights.managesRoles && !rights.attributes.managesOnlyOwnRoles }
+
   /// The members as the statement leaves them.
   func members() async throws(SQLError) -> [TableDescriptor] {
     var members: [TableDescriptor] = []
@@ -46,18 +48,49 @@ struct MembershipChange {
           try await revoke(group, from: &members[place], grantedBy: grantor)
         }
       }
+      if tellsGrantorsApart { try revokeDependents(of: group, among: &members) }
     }
     return members
+  }
+
+  /// The memberships that a role has granted rest on its `ADMIN OPTION`.
+  /// - Parameter changed: gets the further roles that lose a membership.
+  private func revokeDependents(of group: TableDescriptor, among changed: inout [TableDescriptor]) throws(SQLError) {
+    func isDependent(_ membership: Membership) -> Bool {
+      guard membership.role == group.id, membership.grantor != .superuser,
+        catalog.isDirectAdmin(membership.grantor, of: group.id),
+        let grantor = changed.first(where: { $0.id == membership.grantor })?.role
+      else { return false }
+      return !grantor.memberships.contains { $0.role == group.id && $0.isAdmin }
+    }
+    while true {
+      let others = catalog.roleObjects.filter { object in !changed.contains { $0.id == object.id } }
+      guard var member = (changed + others).first(where: { $0.role?.memberships.contains(where: isDependent) == true })
+      else { return }
+      guard change.cascade else {
+        throw SQLError("2BP01", "dependent privileges exist", hint: "Use CASCADE to revoke them too.")
+      }
+      member.role?.memberships.removeAll(where: isDependent)
+      changed.removeAll { $0.id == member.id }
+      changed.append(member)
+    }
+  }
+
+  /// Whether a grantor would keep its `ADMIN OPTION` without those of some roles.
+  private func isAdmin(_ grantor: RoleID, of group: RoleID, without others: [RoleID]) -> Bool {
+    if others.contains(grantor) { return false }
+    let own = catalog.roleObject(grantor)?.role?.memberships.filter { $0.role == group && $0.isAdmin } ?? []
+    return own.isEmpty || own.contains { isAdmin($0.grantor, of: group, without: others + [grantor]) }
   }
 
   private func grantor(of group: TableDescriptor) throws(SQLError) -> RoleID {
     // PostgreSQL 15 ignores GRANTED BY in a REVOKE.
     guard let syntax = change.grantor, change.isGrant || tellsGrantorsApart else {
       guard tellsGrantorsApart else { return rights.role }
-      let admin = rights.inherited.first { id in
-        catalog.roleObject(id)?.role?.memberships.contains { $0.role == group.id && $0.isAdmin } == true
-      }
-      return rights.isSuperuser ? .superuser : admin ?? rights.role
+      if rights.isSuperuser { return .superuser }
+      if let admin = rights.inherited.first(where: { catalog.isDirectAdmin($0, of: group.id) }) { return admin }
+      guard managesAll else { throw .denied("permission denied to grant role \"\(group.name)\"") }
+      return .superuser
     }
     let named = try definer.role(syntax).id
     if named != rights.role, !tellsGrantorsApart || !rights.hasPrivileges(of: named) {
@@ -74,10 +107,14 @@ struct MembershipChange {
     if catalog.roles(of: group.id, by: .membership).contains(member.id) {
       throw SQLError("0LP01", "role \"\(group.name)\" is a member of role \"\(member.name)\"")
     }
+    if tellsGrantorsApart, change.isAdmin == true, !isAdmin(grantor, of: group.id, without: [member.id]) {
+      throw SQLError("0LP01", "ADMIN option cannot be granted back to your own grantor")
+    }
     guard var role = member.role else { return }
     // A grant of dialect 15 leaves the membership alone that only lets a creator administer its role.
     let known = role.memberships.first {
-      $0.role == group.id && ($0.grantor == grantor || !tellsGrantorsApart && $0.maySet)
+      $0.role == group.id
+        && ($0.grantor == grantor || (tellsGrantorsApart ? catalog.laterGrantor(of: $0) == grantor : $0.maySet))
     }
     var membership = known ?? Membership(role: group.id, grantor: grantor, isAdmin: false)
     apply(to: &membership, of: role)
@@ -103,8 +140,7 @@ struct MembershipChange {
   {
     guard var role = member.role else { return }
     let all = role.memberships.indices.filter { role.memberships[$0].role == group.id }
-    let own = all.filter { role.memberships[$0].grantor == grantor }
-    let managesAll = rights.isSuperuser || rights.managesRoles && !rights.attributes.managesOnlyOwnRoles
+    let own = all.filter { catalog.laterGrantor(of: role.memberships[$0]) == grantor }
     let places = !tellsGrantorsApart || own.isEmpty && managesAll && change.grantor == nil ? all : own
     if places.isEmpty {
       let origin = tellsGrantorsApart ? " by a grant of \"\(catalog.roleObject(grantor)?.name ?? "")\"" : ""

@@ -69,3 +69,11 @@ extension SQLError {
     SQLError(.duplicateObject, "constraint \"\(name)\" for relation \"\(table)\" already exists")
   }
 }
+
+extension TableDescriptor {
+  /// The column whose own mark can take the place of a check, once no row has NULL there.
+  func column(markedBy name: String) -> String? {
+    let position = columns.indices.first { notNullCheck(at: $0).map { $0.name == name && $0.isInheritable } == true }
+    return position.map { columns[$0].name }
+  }
+}

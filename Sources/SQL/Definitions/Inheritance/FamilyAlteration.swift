@@ -35,7 +35,9 @@ struct FamilyAlteration {
       let notNull = NotNullDefiner(definer: definer, changes: changes).constraint(
         named: name, of: try changes.table(id))
       let column = notNull.map { $0.table.columns[$0.columns[0]].name }
-      if let column { try requireMaySet(notNull: false, for: column) }
+      if let guarded = try changes.table(id).column(markedBy: name) ?? column {
+        try requireMaySet(notNull: false, for: guarded)
+      }
       try await drop(.check(name), alteration)
       guard let column else { return }
       for table in try await descendants() where table.onlyInherits(.column(column)) {
@@ -58,6 +60,9 @@ struct FamilyAlteration {
         })
       else { return try await alter(id, alteration) }
       try requireChildren("constraint must be validated on child tables too")
+      if let column = try changes.table(id).column(markedBy: name) {
+        return try await alterAll(.setNotNull(column: column, true))
+      }
       try await alter(id, alteration)
       for table in try await descendants() where table.checks.contains(where: { $0.name == name }) {
         try await alter(table.id, alteration)
@@ -117,9 +122,9 @@ struct FamilyAlteration {
     if isNotNull, isOnly, hasChildren, table.column(named: column)?.isNotNull == false {
       throw .unsupported("SET NOT NULL for ONLY a table with children")
     }
-    guard !isNotNull,
-      changes.catalog.parents(of: table).contains(where: { $0.column(named: column)?.isNotNull == true })
-    else { return }
+    guard !isNotNull, changes.catalog.parents(of: table).contains(where: { $0.passesOnNotNull(of: column) }) else {
+      return
+    }
     throw SQLError(
       .invalidTableDefinition,
       "cannot drop the inherited NOT NULL of column \"\(column)\" of relation \"\(table.name)\"")

@@ -186,6 +186,9 @@ extension Definer {
     if shown.keyAndIndexes.contains(where: { $0.isPrimaryKey && $0.keys.contains { $0.column == position } }) {
       throw SQLError(.invalidTableDefinition, "column \"\(column.name)\" is in a primary key")
     }
+    if let check = shown.notNullCheck(at: position) {
+      _ = try await dropConstraint(check.name, ofPartition: object, changes)
+    }
     if catalog.presentedInTableOrder(parent).columns[position].isNotNull {
       throw SQLError(.invalidTableDefinition, "column \"\(column.name)\" is marked NOT NULL in parent table")
     }

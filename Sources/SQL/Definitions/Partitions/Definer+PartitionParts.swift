@@ -236,6 +236,7 @@ extension TableDescriptor {
     case .check:
       let both = names.compactMap { name in checks.first { $0.name == name } }.map(withoutScope)
       return both.count == 2 && both[0].expression.isSame(as: both[1].expression)
+        && both[0].isEnforced == both[1].isEnforced
     case .foreignKey:
       let both = names.compactMap { name in foreignKeys.first { $0.name == name } }
       return both.count == 2 && both[0].isSame(as: both[1])
@@ -247,6 +248,7 @@ extension ForeignKey {
   func isSame(as other: ForeignKey) -> Bool {
     (columns, referencedTable, referencedColumns) == (other.columns, other.referencedTable, other.referencedColumns)
       && referencedPartition == other.referencedPartition && isEnforced == other.isEnforced
+      && hasPeriod == other.hasPeriod
       && (onDelete, onUpdate, isMatchFull, deferral) == (
         other.onDelete, other.onUpdate, other.isMatchFull, other.deferral
       )

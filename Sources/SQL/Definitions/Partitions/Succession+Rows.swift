@@ -74,6 +74,9 @@ extension Succession {
       try await IndexBuild(changes: changes).fill(index, of: table.id, partition: partition)
     }
     try await requireBounds()
+    for (index, partition) in unfilled where table.index(relation: index)?.isExclusion == true {
+      try await changes.validateExclusion(index, of: table.id, in: partition.map { PartitionScope(numbers: [$0]) })
+    }
     let made = try successor(of: members[0])
     for index in table.indexes where index.isGlobal && made.partition != nil {
       try await GlobalKeyValidation(changes: changes)

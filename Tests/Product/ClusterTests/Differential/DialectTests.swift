@@ -192,6 +192,26 @@ extension ClusterTests {
       }
     }
 
+    @Test("a new row finds its cover, although that has got another primary key during a wait")
+    func movedCover() throws {
+      try withDatabase("covers") { old, connect in
+        try old.execute("ALTER DATABASE covers SET apus.postgres_version = 18")
+        let writer = try connect("covers")
+        try writer.execute(
+          """
+          CREATE TABLE rates (k int PRIMARY KEY, item int4range, at int4range, UNIQUE (item, at WITHOUT OVERLAPS));
+          CREATE TABLE offers (item int4range, at int4range, FOREIGN KEY (item, PERIOD at) REFERENCES rates (item, PERIOD at));
+          INSERT INTO rates VALUES (1, '[1,2)', '[0,10)')
+          """)
+        try old.execute("BEGIN; UPDATE rates SET k = 2")
+        try writer.send("INSERT INTO offers VALUES ('[1,2)', '[2,3)')")
+        try Wait.until("the writer waits") { try old.execute("SELECT FROM pg_locks WHERE NOT granted").rows.count > 0 }
+        try old.execute("COMMIT")
+        while try writer.nextResult(timeout: .seconds(60)) != nil {}
+        #expect(try old.execute("SELECT count(*) FROM offers").rows == [["1"]])
+      }
+    }
+
     @Test("a role that got CREATEROLE here has no more power in a database of dialect 15")
     func weakerCreator() throws {
       try withDatabase("creating") { old, connect in

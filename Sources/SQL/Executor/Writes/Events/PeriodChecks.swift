@@ -15,6 +15,8 @@ struct PeriodChecks {
   private let keyValues: KeyValueTransaction
   private let periods: ReferencedPeriods
 
+  private static let searchCount = 3
+
   init(_ key: ForeignKey, of child: TableDescriptor, _ keyValues: KeyValueTransaction) throws(SQLError) {
     self.key = key
     self.child = child
@@ -24,9 +26,17 @@ struct PeriodChecks {
 
   /// - Parameter asksSnapshot: whether a covering row has to be in the snapshot, too.
   func violations(by rows: [Row], asksSnapshot: Bool) async throws(SQLError) -> [(index: Int, error: SQLError)] {
-    try await periods.violations(by: rows, reading: newestRows) { found throws(SQLError) in
-      try await lock(found, asksSnapshot: asksSnapshot)
+    var suspects = Array(rows.indices)
+    var found: [(index: Int, error: SQLError)] = []
+    // A search that has waited for a writer may miss the rows which that one has moved or split.
+    for _ in 0..<Self.searchCount where !suspects.isEmpty {
+      found = try await periods.violations(by: suspects.map { rows[$0] }, reading: newestRows) {
+        rivals throws(SQLError) in
+        try await lock(rivals, asksSnapshot: asksSnapshot)
+      }.map { (suspects[$0.index], $0.error) }
+      suspects = found.map(\.index)
     }
+    return found
   }
 
   /// One of some former keys in whose period a row has lost its cover.

@@ -18,6 +18,9 @@ SELECT interval 'infinity'::time -- fails
 SELECT generate_series(timestamp '2020-01-01', '2021-01-01', 'infinity') -- fails
 SELECT date_bin('infinity', timestamp '2020-01-01', '2020-01-01') -- fails
 SELECT t, count(*) OVER (ORDER BY t RANGE interval 'infinity' PRECEDING) FROM generate_series(timestamp '2020-01-01', '2020-01-03', '1 day') t
+SELECT interval '2147483647 mons 2147483647 days 9223372036854775806 us' + interval '1 us' -- fails
+ALTER TABLE spans ALTER i SET DEFAULT '-infinity'
+SELECT column_default FROM information_schema.columns WHERE table_name = 'spans'
 -- Zones in templates.
 SELECT to_timestamp('2020 +02', 'YYYY OF'), to_timestamp('2020-03-01 10 -05:30', 'YYYY-MM-DD HH24 OF'), to_timestamp('2020 EST', 'YYYY TZ'), to_timestamp('2020 -03', 'YYYY TZ')
 SELECT to_timestamp('2020 XYZ', 'YYYY TZ') -- fails

@@ -54,3 +54,19 @@ INSERT INTO sales VALUES (7, 1) -- fails
 INSERT INTO first_sales VALUES (NULL, NULL) -- fails
 ALTER TABLE sales VALIDATE CONSTRAINT sold -- fails
 SELECT conrelid::regclass, conname, contype, convalidated FROM pg_constraint WHERE conname IN ('sold', 'dated')
+ALTER TABLE first_sales ALTER day DROP NOT NULL -- fails
+ALTER TABLE first_sales ADD NOT NULL maker NOT VALID
+ALTER TABLE first_sales ALTER maker DROP NOT NULL
+INSERT INTO sales VALUES (NULL, 1)
+ALTER TABLE sales DETACH PARTITION first_sales
+SELECT conname, convalidated FROM pg_constraint WHERE conrelid = 'first_sales'::regclass
+-- A child keeps what its parent demands, and a validated NOT NULL is like any other.
+ALTER TABLE notes ADD CONSTRAINT has_b NOT NULL b NOT VALID
+ALTER TABLE subnotes ALTER b DROP NOT NULL -- fails
+ALTER TABLE first_sales VALIDATE CONSTRAINT dated -- fails
+DELETE FROM first_sales
+ALTER TABLE first_sales VALIDATE CONSTRAINT dated
+ALTER TABLE first_sales ALTER day ADD GENERATED ALWAYS AS IDENTITY
+CREATE TABLE shops (id int PRIMARY KEY)
+ALTER TABLE notes ADD FOREIGN KEY (a) REFERENCES shops NOT ENFORCED
+TRUNCATE shops

@@ -61,3 +61,9 @@ ALTER TABLE shifts_1 ADD CONSTRAINT apart EXCLUDE USING gist (at WITH &&)
 ALTER TABLE shifts ADD EXCLUDE USING gist (at WITH &&) -- fails
 ALTER TABLE shifts ADD EXCLUDE USING gist (who WITH =, at WITH &&)
 SELECT conrelid::regclass, conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid::regclass::text LIKE 'shifts%' AND contype <> 'n'
+-- No partition escapes a constraint of its table.
+CREATE TABLE shifts_5 (who int8 NOT NULL, at int4multirange NOT NULL)
+INSERT INTO shifts_5 VALUES (5, '{[1,5)}'), (5, '{[4,6)}')
+ALTER TABLE shifts ATTACH PARTITION shifts_5 FOR VALUES IN (5) -- fails
+CREATE TABLE halls (id int, at int4range, floor int, PRIMARY KEY (id, at WITHOUT OVERLAPS)) PARTITION BY LIST (id)
+CREATE TABLE halls_1 PARTITION OF halls FOR VALUES IN (1) PARTITION BY LIST (floor) -- fails

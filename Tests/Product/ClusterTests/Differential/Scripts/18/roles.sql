@@ -39,5 +39,15 @@ REVOKE INHERIT OPTION FOR later_reader FROM later_other
 GRANT pg_maintain TO later_other
 GRANT pg_maintain TO later_admin
 SELECT member::regrole, roleid::regrole, inherit_option, set_option, has_table_privilege(member, 'secrets', 'SELECT'), has_table_privilege(member, 'secrets', 'MAINTAIN') FROM pg_auth_members WHERE member::regrole::text LIKE 'later%'
+-- Grants rest on the ADMIN OPTION of their grantor.
+GRANT later_reader TO later_admin WITH ADMIN OPTION
+SET ROLE later_admin
+GRANT later_reader TO later_admin WITH ADMIN OPTION -- fails
+GRANT later_reader TO later_other
+REINDEX SCHEMA roles
+RESET ROLE
+REVOKE later_reader FROM later_admin -- fails
+REVOKE ADMIN OPTION FOR later_reader FROM later_admin CASCADE
+SELECT member::regrole, admin_option, inherit_option FROM pg_auth_members WHERE roleid = 'later_reader'::regrole
 DROP OWNED BY later_reader
 DROP ROLE later_admin, later_other, later_reader
