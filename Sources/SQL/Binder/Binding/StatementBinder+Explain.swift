@@ -4,7 +4,7 @@ import Syntax
 import Values
 
 extension StatementBinder {
-  static func explainOptions(_ options: [OptionSyntax]) throws(SQLError) -> (
+  func explainOptions(_ options: [OptionSyntax]) throws(SQLError) -> (
     format: ExplainFormat, switches: [String: Bool], columns: [ResultColumn]
   ) {
     var format = ExplainFormat.text
@@ -25,6 +25,11 @@ extension StatementBinder {
         }
       case "analyze", "verbose", "costs", "timing", "summary", "buffers", "settings", "wal", "dist", "generic_plan":
         switches[option.name] = try Self.isOn(option)
+      case "memory" where context.dialect >= .postgres18: switches[option.name] = try Self.isOn(option)
+      case "serialize" where context.dialect >= .postgres18:
+        let word = if case .text(let text) = option.value { text.lowercased() } else { "text" }
+        guard ["text", "binary", "none", "off"].contains(word) else { throw Self.badOption(option) }
+        switches[option.name] = word == "text" || word == "binary"
       default:
         throw SQLError(.syntaxError, "unrecognized EXPLAIN option \"\(option.name)\"", at: option.location)
       }
@@ -35,14 +40,14 @@ extension StatementBinder {
   mutating func bindExplain(
     _ inner: StatementSyntax, _ options: [OptionSyntax]
   ) throws(SQLError) -> (ExplainPlan<SelectPlan>, [ResultColumn]) {
-    let (format, switches, columns) = try Self.explainOptions(options)
+    let (format, switches, columns) = try explainOptions(options)
     switch inner {
     case .select, .insert, .update, .delete, .merge: break
     default: throw .unsupported("EXPLAIN of this statement")
     }
     let statement = try plan(inner)
     let isAnalyze = switches["analyze"] ?? false
-    for name in ["wal", "timing"] where switches[name] == true && !isAnalyze {
+    for name in ["wal", "timing", "serialize"] where switches[name] == true && !isAnalyze {
       throw SQLError(.invalidParameterValue, "EXPLAIN option \(name.uppercased()) requires ANALYZE")
     }
     let isGeneric = switches["generic_plan"] ?? false

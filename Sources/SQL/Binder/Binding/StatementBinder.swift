@@ -101,7 +101,7 @@ package struct StatementBinder {
       return try finished(.routine(routine), columns: columns)
     case .explain(.execute, let options):
       // The session puts the prepared statement in its place.
-      return utility(syntax, columns: try Self.explainOptions(options).columns)
+      return utility(syntax, columns: try explainOptions(options).columns)
     case .explain(let inner, let options):
       isExplaining = true
       let (plan, columns) = try bindExplain(inner, options)

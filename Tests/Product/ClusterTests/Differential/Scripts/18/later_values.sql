@@ -44,3 +44,5 @@ ALTER DOMAIN amount ADD NOT NULL
 SELECT NULL::amount -- fails
 CREATE FUNCTION firsts() RETURNS text LANGUAGE plpgsql AS $$DECLARE l words.a%TYPE[] = '{x,y}'; r words%ROWTYPE ARRAY = ARRAY(SELECT w FROM words w); BEGIN RETURN l[2] || cardinality(r); END$$
 SELECT firsts()
+EXPLAIN (SERIALIZE binary) SELECT 1 -- fails
+DO $$BEGIN EXECUTE 'EXPLAIN (MEMORY, ANALYZE, SERIALIZE) SELECT 1'; END$$
