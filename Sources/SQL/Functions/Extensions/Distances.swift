@@ -33,7 +33,12 @@ extension FunctionLibrary {
     for (place, one) in Distances.all.enumerated() {
       general(.id(Distances.id(place).rawValue)) { (arguments, context) throws(SQLError) in
         var pair = [try arguments.argument(0), try arguments.argument(1)]
-        if Datum.compare(pair[0], pair[1]) < 0 { pair.reverse() }
+        let order = Datum.compare(pair[0], pair[1])
+        if order < 0 { pair.reverse() }
+        // NaN is above all numbers, and equal to itself.
+        if one.type == .float4 || one.type == .float8, try pair[0].double().isNaN || order == 0 {
+          return one.type == .float4 ? .float4(order == 0 ? 0 : .infinity) : .float8(order == 0 ? 0 : .infinity)
+        }
         guard let minus = one.minus.flatMap({ FunctionCatalog.functions(named: $0).first }) else {
           return .oid(UInt32(truncatingIfNeeded: try pair[0].integer() &- pair[1].integer()))
         }

@@ -7,6 +7,7 @@ CREATE VIEW tags AS SELECT id, tag FROM all_cats()
 CREATE VIEW numbered AS SELECT id, ordinality FROM all_cats() WITH ORDINALITY
 CREATE VIEW aliased AS SELECT b FROM one_cat() c (a, b)
 CREATE VIEW field AS SELECT (one_cat()).name
+ALTER TABLE cats ALTER idle TYPE bigint
 CREATE VIEW parsed AS SELECT age FROM json_populate_recordset(NULL::cats, '[{"age": 4}]')
 CREATE FUNCTION colors() RETURNS text LANGUAGE sql RETURN (SELECT color FROM ROWS FROM (generate_series(1, 1), all_cats()))
 CREATE VIEW joined AS SELECT id, extra FROM all_cats() JOIN (SELECT 1 AS id, 2 AS extra) e USING (id)
@@ -15,7 +16,6 @@ ALTER TABLE cats DROP name -- fails
 ALTER TABLE cats DROP age -- fails
 ALTER TABLE cats DROP color -- fails
 ALTER TABLE cats ALTER tag TYPE varchar -- fails
-ALTER TABLE cats ALTER idle TYPE bigint
 ALTER TABLE cats DROP spare
 ALTER TABLE cats ADD extra int
 ALTER TABLE cats RENAME tag TO label
