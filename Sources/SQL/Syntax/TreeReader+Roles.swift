@@ -61,7 +61,8 @@ extension TreeReader {
       guard granted.allSatisfy(\.columns.isEmpty) else {
         throw SQLError("0LP01", "column names cannot be included in GRANT/REVOKE ROLE")
       }
-      let (isGrant, grantor) = (body.bool("is_grant"), body["grantor"].map { role($0) })
+      let isGrant = body.bool("is_grant")
+      let grantor = body["grantor"].map { role($0) } ?? clauses.revokedGrantors.first { holds($0.offset) }?.role
       var change = MembershipSyntax(
         roles: granted.map { .named($0.name ?? "") }, members: roles(body.list("grantee_roles")),
         isGrant: isGrant, isAdmin: try namesAdminOption(body) ? isGrant : nil, grantor: grantor,

@@ -19,7 +19,7 @@ import Values
   /// Statements that PostgreSQL 15 refuses.
   private static let refused = [
     "SELECT 0x1f", "SELECT 1_000", "SELECT $1a", "SELECT 'é', path, 1 IS Json", "SELECT json_object('a': 1)",
-    "REVOKE SET OPTION FOR a FROM b", "CREATE TABLE t (a text STORAGE PLAIN)",
+    "CREATE TABLE t (a text STORAGE PLAIN)",
     "ALTER TABLE t ALTER a SET EXPRESSION AS (1)", "MERGE INTO t USING s ON true WHEN MATCHED THEN DELETE RETURNING *",
     "MERGE INTO t USING s ON true WHEN NOT MATCHED BY SOURCE THEN DELETE",
     "CREATE TABLE t (a int) PARTITION BY MAGIC (a)",

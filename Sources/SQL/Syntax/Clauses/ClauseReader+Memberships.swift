@@ -32,6 +32,16 @@ extension ClauseReader {
     text.blank(index..<index + 3)
   }
 
+  /// The parser of PostgreSQL 15 drops `GRANTED BY` from the `REVOKE` of a role.
+  mutating func readRevokedGrantor(of statement: Range<Int>) {
+    guard let index = statement.last(where: { text.has("granted", "by", at: $0) }), let name = text.name(index + 2)
+    else { return }
+    let role: RoleSyntax =
+      text.isWord(index + 2, among: ["current_user", "current_role"])
+      ? .current : text.isWord(index + 2, "session_user") ? .session : .named(name)
+    clauses.revokedGrantors.append((text.offset(index), role))
+  }
+
   private func membershipOption(at index: Int) -> MembershipOption? {
     let names: [StaticString] = ["admin", "inherit", "set"]
     let isOn = text.isWord(index + 1, among: ["true", "option"])

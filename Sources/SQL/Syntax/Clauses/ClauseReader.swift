@@ -8,6 +8,7 @@ struct Clauses {
   /// Where the statements begin that say CREATE TABLESPACE, and reach the library as ALTER TABLESPACE.
   var tablespaceCreations: [Int] = []
   var membershipOptions: [MembershipOption] = []
+  var revokedGrantors: [(offset: Int, role: RoleSyntax)] = []
 
   // Those of PostgreSQL 16 to 18.
   var dialect = Dialect.postgres15
@@ -73,6 +74,7 @@ struct ClauseReader {
       readMembershipOptions(of: statement)
     } else if text.isWord(start, "revoke") {
       readRevokedOption(at: start + 1)
+      readRevokedGrantor(of: statement)
     }
     for index in statement where text.isWord(index, "as") && text.has("of", "system", "time", at: index + 1) {
       try readSystemTime(at: index)

@@ -257,7 +257,7 @@ CREATE TYPE
 ERROR: 0A000: the multirange of a user's range type is not supported
 POSITION: 63
 
-CREATE TABLE booked (at tsmultirange, EXCLUDE USING gist (at WITH &&))
+CREATE TABLE booked (at tsmultirange PRIMARY KEY)
 ----
 ERROR: 0A000: a key of a multirange type is not supported
 

@@ -3,7 +3,7 @@ SELECT 'infinity'::interval, ' -Infinity '::interval, '+infinity'::interval hour
 SELECT 'infinity ago'::interval -- fails
 CREATE TABLE spans (i interval PRIMARY KEY)
 INSERT INTO spans VALUES ('infinity'), ('-infinity'), ('1 day'), ('-178000000 years')
-SELECT i, isfinite(i), -i, i + '1 hour', '1 hour' - i, justify_interval(i), justify_days(i), date_trunc('day', i), to_char(i, 'DD'), to_jsonb(i), i::text FROM spans ORDER BY i -- ordered
+SELECT i, isfinite(i), -i, i + '1 hour', '1 hour' - i, justify_interval(i), justify_days(i), date_trunc('day', i), to_char(i, 'DD'), to_jsonb(i), i::text AS shown FROM spans ORDER BY i -- ordered
 SELECT i * -2, i / 2, extract(epoch FROM i), extract(month FROM i), date_part('day', i), timestamp '2020-01-01' + i, timestamptz '2020-01-01Z' - i, date '2020-01-01' + i FROM spans WHERE NOT isfinite(i)
 SELECT sum(i), avg(i), max(i) FROM spans WHERE i > '0'
 SELECT sum(i) FROM spans -- fails

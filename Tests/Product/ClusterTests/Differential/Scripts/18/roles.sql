@@ -46,6 +46,7 @@ GRANT later_reader TO later_admin WITH ADMIN OPTION -- fails
 GRANT later_reader TO later_other
 REINDEX SCHEMA roles
 RESET ROLE
+REVOKE later_reader FROM later_admin GRANTED BY later_other
 REVOKE later_reader FROM later_admin -- fails
 REVOKE ADMIN OPTION FOR later_reader FROM later_admin CASCADE
 SELECT member::regrole, admin_option, inherit_option FROM pg_auth_members WHERE roleid = 'later_reader'::regrole
