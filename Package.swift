@@ -127,6 +127,8 @@ let libraries: [Target] = [
       + [.unsafeFlags(["-Xlinker", "--wrap=luaS_newlstr"])]),
   // Optimized in a debug build, too: tests train indexes.
   .target(name: "CVectors", path: "Sources/Base/C/CVectors", cSettings: [.unsafeFlags(["-O3", "-fno-math-errno"])]),
+  .target(
+    name: "CMaps", path: "Sources/Base/C/CMaps", linkerSettings: [.linkedLibrary("geos_c"), .linkedLibrary("proj")]),
   .target(name: "CTasks", path: "Sources/Base/C/CTasks"),
   .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
   .target(name: "CConsoleFiles", path: "Sources/Base/C/CConsoleFiles"),
@@ -222,11 +224,12 @@ let modules: [Target] = [
       "Operations", "PlacementRules", "Plan",
       "Runtime", "Schema", "SessionState", "Values",
     ], settings: sealed),
+  module("SQL/Spatial", ["CMaps", "Expressions", "Schema", "Values"], settings: compact),
   module(
     "SQL/Functions",
     [
       "CCrypt", "CICU", "CLibSSL", "COpenSSL", "CStemmer", "CVectors", "CZlib", "Coding", "Encodings", "Executor",
-      "Expressions", "Mutants", "Plan", "Values",
+      "Expressions", "Mutants", "Plan", "Spatial", "Values",
     ]),
   module(
     "SQL/Explain",
@@ -424,6 +427,7 @@ let suites: [Target] = [
     "Cluster/BackupFilesTests",
     ["BackupFiles", "Keys", "MVCC", "Runtime", "S3Client", "Schema", "TestSupport", "Values"]),
   suite("SQL/SyntaxTests", ["CPGQuery", "Syntax", "Values"], exclude: ["Trees"]),
+  suite("SQL/SpatialTests", ["Expressions", "Schema", "Spatial", "TestSupport", "Values"], exclude: ["stored.txt"]),
   suite("SQL/RoutingTests", ["Plan", "Routing", "Schema"]),
   suite(
     "SQL/SQLTests",

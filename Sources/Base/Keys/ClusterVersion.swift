@@ -137,6 +137,8 @@ package enum ClusterVersion {
   package static let periods: UInt32 = 14
   /// A membership has `INHERIT` and `SET` of its own.
   package static let membershipOptions: UInt32 = 14
+  /// From here on values may be shapes, boxes and cubes, and an index may have their extents.
+  package static let maps: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

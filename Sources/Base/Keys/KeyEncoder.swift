@@ -91,6 +91,7 @@ package enum KeyEncoder {
       }
     case (.bytes, .bytes(let value)) where type.kind.isDenseVector:
       appendEscaped(FloatVector.withoutNegativeZeros(value, as: type.kind), into: &key)
+    case (.bytes, .bytes(let value)) where type.kind == .cube: appendEscaped(Cube(held: value).canonical, into: &key)
     case (.bytes, .bytes(let value)): appendEscaped(value, into: &key)
     case (.uuid, .uuid(let value)):
       key.append(bigEndian: value.high)

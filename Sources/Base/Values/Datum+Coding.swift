@@ -286,7 +286,8 @@ extension ByteReader {
     switch try readByte() {
     case 0: return SQLType(kind)
     case 1:
-      return SQLType(kind, .length(try readInteger(in: 1...(kind.element ?? kind == .sparsevec ? .max : 10_485_760))))
+      let held = kind.element ?? kind
+      return SQLType(kind, .length(try readInteger(in: 1...(held == .sparsevec || held.isShape ? .max : 10_485_760))))
     case 2:
       return SQLType(kind, .precisionScale(try readInteger(in: 1...1000), try readInteger(in: -1000...1000)))
     case 3: return SQLType(kind, .fraction(try readInteger(in: 0...6)))

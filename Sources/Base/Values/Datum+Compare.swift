@@ -37,7 +37,7 @@ extension Datum {
   /// As `compare`, with the type's collation, and with its rule that trailing blanks, the case of letters or the sign of a zero do not count.
   package static func compare(_ a: Datum, _ b: Datum, as type: SQLType) -> Int {
     if type.kind.collationNumber != 0, let order = type.kind.order { return compare(a, b, as: type.kind, by: order) }
-    if type.kind == .citext || type.kind.isDenseVector {
+    if type.kind == .citext || type.kind.isDenseVector || type.kind == .cube {
       return compare(a.equated(as: type.kind), b.equated(as: type.kind))
     }
     if type.kind == .char, case .text(let x) = a, case .text(let y) = b {

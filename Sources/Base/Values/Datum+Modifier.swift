@@ -18,6 +18,8 @@ extension Datum {
       try VectorRules(type.kind).require(
         dimensions: FloatVector.dimensions(of: held, as: type.kind), expected: Int(length))
       return self
+    case (.bytes(let held), .length(let length)) where type.kind.isShape:
+      return .bytes(try linkedSpatialFormats().fitted(held, as: type.kind, to: ShapeModifier(typmod: length - 1)))
     case (.bytes(let held), .length(let length)):
       return .bytes(try BitString(held: held).fitted(to: Int(length), as: type.kind, explicitCast: explicitCast).held)
     case (.interval(let value), _) where !value.isFinite: return self

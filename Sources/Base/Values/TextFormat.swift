@@ -202,6 +202,7 @@ package enum TextFormat {
       case .tsquery: (try? TextQuery(held: value))?.write(into: &bytes)
       case .point: Point(held: value).write(settings: settings, into: &bytes)
       case .jsonpath: bytes += value.dropFirst()
+      case let kind where kind.isSpatial: bytes += linkedSpatialFormats().text(value, as: kind, settings: settings)
       default:
         if let text = HeldBytes.text(value, as: type.kind) { return bytes.append(contentsOf: text) }
         ByteaText.write(value, as: settings.byteaOutput, into: &bytes)

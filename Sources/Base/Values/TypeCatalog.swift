@@ -87,7 +87,8 @@ package enum TypeCatalog {
       TypeKind(29, .oid), TypeKind(1790, .text), TypeKind(2275, .text),
       .tsvector, .tsquery, .jsonpath, .regconfig, .regdictionary, .point, .snapshot, .txidSnapshot,
     ]
-    return Dictionary(uniqueKeysWithValues: (kinds + TypeKind.further).map { ($0.oid, $0.representation) })
+    return Dictionary(
+      uniqueKeysWithValues: (kinds + TypeKind.further + TypeKind.spatial).map { ($0.oid, $0.representation) })
   }()
 
   /// Names of which SQL has another one than the catalog.
@@ -145,7 +146,7 @@ package enum TypeCatalog {
     case .composite(let object): return "\"#\(object)\""
     case .fields(let mask, let digits):
       return "\(name) \(IntervalMask(mask)?.words ?? "")" + (digits < 0 ? "" : "(\(digits))")
-    case .length(let length): return "\(name)(\(length))"
+    case .length(let length): return name + (type.shapeModifier?.text ?? "(\(length))")
     case .precisionScale(let precision, let scale): return "\(name)(\(precision),\(scale))"
     case .fraction(let digits):
       guard let space = name.firstIndex(of: " ") else { return "\(name)(\(digits))" }
@@ -182,8 +183,15 @@ extension TypeCatalog {
   ///
   /// `char` is the type `"char"`: the parser turns `char` without quotes into `bpchar` with a length.
   /// - Throws: 42704 for an unknown name, 22023 and 42601 for modifiers that the type does not take.
-  package static func named(_ name: String, modifiers: [Int] = []) throws(SQLError) -> SQLType {
+  package static func named(_ name: String, word: String? = nil, modifiers: [Int] = []) throws(SQLError) -> SQLType {
     guard let kind = kindByName[name] else { throw SQLError(.undefinedObject, "type \"\(name)\" does not exist") }
+    return try type(kind, word: word, modifiers: modifiers)
+  }
+
+  /// - Parameter word: a first modifier that is no number.
+  package static func type(_ kind: TypeKind, word: String?, modifiers: [Int]) throws(SQLError) -> SQLType {
+    if kind.isShape { return try ShapeModifier.type(kind, word: word, numbers: modifiers) }
+    if let word { throw .invalidSyntax("integer", word) }
     guard let first = modifiers.first else { return SQLType(kind) }
     func onlyOne() throws(SQLError) {
       if modifiers.count > 1 { throw SQLError(.invalidParameterValue, "invalid type modifier") }
@@ -235,6 +243,7 @@ extension TypeCatalog {
     case .none, .shape, .composite: -1
     case .fields(let mask, let digits): mask << 16 | digits & 0xffff
     case .length(let length) where (type.kind.element ?? type.kind).isFloatVector: length
+    case .length(let length) where (type.kind.element ?? type.kind).isShape: length - 1
     case .length(let length): (type.kind.element ?? type.kind).isBitString ? length : length &+ 4
     case .precisionScale(let precision, let scale): ((precision << 16) | (scale & 0x7ff)) &+ 4
     case .fraction(let digits):
@@ -249,6 +258,7 @@ extension TypeCatalog {
     case .varchar where typmod > 4, .char where typmod > 4: return SQLType(kind, .length(typmod - 4))
     case .bit where typmod > 0, .varbit where typmod > 0: return SQLType(kind, .length(typmod))
     case let held where held.isFloatVector && typmod > 0: return SQLType(kind, .length(typmod))
+    case let held where held.isShape && typmod < .max: return SQLType(kind, .length(typmod + 1))
     case .interval where IntervalMask(typmod >> 16) != nil:
       return SQLType(kind, .fields(typmod >> 16, fraction: typmod & 0xffff <= 6 ? typmod & 0xffff : -1))
     case .numeric where typmod >= 4:

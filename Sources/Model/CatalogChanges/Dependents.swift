@@ -228,11 +228,11 @@ package struct Dependents {
       for user in catalog.possibleUsers(of: object) where added.insert(user.id).inserted { add(user) }
       var all = (users[object.id] ?? []) + (object.isSchema ? members[object.name] ?? [] : [])
       // An extension and its members go only together.
-      if let other = object.cronSchema.flatMap({ catalog.schema(named: $0) }) ?? catalog.cronExtension(owning: object) {
+      for other in catalog.owningExtension(of: object).map({ [$0] }) ?? catalog.members(of: object) {
         all.append(User(part: .object(other), order: (other.id.rawValue, 0)))
       }
       for (place, user) in all.enumerated() {
-        if case .object(let other) = user.part, catalog.cronExtension(owning: other) != nil {
+        if case .object(let other) = user.part, catalog.owningExtension(of: other) != nil {
           all[place].isOwned = true
         }
       }

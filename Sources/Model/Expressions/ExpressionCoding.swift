@@ -203,6 +203,7 @@ extension ByteReader {
       switch (type.kind.element ?? type.kind, type.modifier) {
       case (_, .none), (.record, .composite), (.interval, .fields), (.bit, .length), (.varbit, .length): true
       case (.vector, .length), (.halfvec, .length), (.sparsevec, .length): true
+      case (.geometry, .length), (.geography, .length): true
       case (.varchar, .length(let length)), (.char, .length(let length)): length >= 1
       case (.numeric, .precisionScale(let precision, let scale)):
         (1...1000).contains(precision) && (-1000...1000).contains(scale)

@@ -1,5 +1,6 @@
 import Binder
 import CatalogChanges
+import Expressions
 import Keys
 import Schema
 import Syntax
@@ -111,9 +112,20 @@ extension Definer {
   }
 
   /// Says what goes with the objects, as PostgreSQL does.
+  /// - Throws: 2BP01 for a member of an extension.
   func noticeDependents(
     of ids: [TableID], _ catalog: CatalogSnapshot
   ) async throws(SQLError) {
+    // With one of its members, an extension would go, and all columns of its types.
+    for member in ids.compactMap({ catalog.tables[$0] }) {
+      guard let owner = catalog.owningExtension(of: member), let name = owner.extensionName,
+        name != Extension.cron.name,
+        !ids.contains(owner.id)
+      else { continue }
+      throw SQLError(
+        "2BP01", "cannot drop \(member.shownKind) because extension \(name) requires it",
+        hint: "You can drop extension \(name) instead.")
+    }
     let dependents = Dependents(of: ids, in: catalog)
     let names = catalog.withoutCopies(dependents.names, of: dependents)
     guard let first = names.first else { return }

@@ -124,6 +124,7 @@ extension IndexMethod {
     }
     guard let terms = chosen.terms else { throw .unsupported("the operator class \"\(chosen.name)\"") }
     try chosen.vector?.require(key: type)
+    if terms == .extent { try catalog.requireUpgrade(for: "spatial indexes", to: ClusterVersion.maps) }
     if terms == .value || terms == .elements { try KeyEncoder.requireOrder(of: type) }
     if let exclusion { try require(exclusion, of: type, chosen, terms) }
     return Key(operatorClass: chosen.oid, options: options, terms: terms, exclusionOperator: exclusion)

@@ -90,7 +90,11 @@ package struct SchemaChanges: Sendable {
         throw SQLError(.undefinedTable, "the object was dropped by another statement")
       }
       let version = object.version
+      let owner = read.owningExtension(of: object)
       try body(&object)
+      if let name = owner?.extensionName, name != Extension.cron.name, read.owningExtension(of: object) == nil {
+        throw .unsupported("renaming or moving a member of the extension \(name)")
+      }
       do throws(SQLError) {
         _ = try await change(.redefine(object), madeFrom: basis.version ?? read.version)
         return

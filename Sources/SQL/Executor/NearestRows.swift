@@ -68,6 +68,9 @@ struct NearestRows {
       if let similar = SimilarRows(search, executor) {
         return try await similar.first(needed, through: restricted, run)
       }
+      if let shapes = NearestShapes(search, executor) {
+        return try await shapes.first(needed, through: restricted, run)
+      }
       if var rows = try await NearestRows(search, types, needed: needed, restricted, run, executor),
         let first = try await rows.run()
       {
@@ -269,7 +272,7 @@ struct NearestRows {
 
 extension NearestScan {
   /// The numbers of the partitions to search, as `IndexModels` has them.
-  fileprivate func partitions(_ context: EvaluationContext) throws(SQLError) -> [Int16] {
+  func partitions(_ context: EvaluationContext) throws(SQLError) -> [Int16] {
     let all = table.partitions(in: index)
     guard table.partitioning != nil, case .values(let choices)? = keys.candidates.first else { return all }
     let wanted = try choices.map { choice throws(SQLError) in try choice.evaluate(row: [], context) }

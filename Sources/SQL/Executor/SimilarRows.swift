@@ -46,11 +46,7 @@ struct SimilarRows {
     var share = Self.firstShare
     while share >= Self.shareMin {
       guard let keys = try await keys(withShare: share) else { return nil }
-      let own = run.part { _ in }
-      own.proposedKeys = keys
-      let cursor = try restricted(own, executor.evaluation, .first(needed))
-      var rows: [Row] = []
-      while rows.count < needed, let more = try await cursor.nextRows() { rows += more }
+      let rows = try await run.first(needed, of: restricted, among: keys, executor.evaluation)
       guard rows.count >= needed, case .float4(let distance) = rows[needed - 1][search.order[0].column] else {
         share /= 2
         continue
@@ -70,5 +66,20 @@ struct SimilarRows {
     let lookup = TermLookup(path: path, executor: executor)
     let found = try await lookup.documentKeys(query, atMost: Int(max(1_000, search.rowCount / 4)))
     return found.map { Set($0).sorted(by: KeyRange.isLess) }
+  }
+}
+
+extension Run {
+  /// At least the first rows of a query over the rows that an index proposes, as far as it has so many.
+  /// - Parameter keys: sorted, and each once.
+  func first(_ needed: Int, of restricted: Opener, among keys: [[UInt8]], _ context: EvaluationContext)
+    async throws(SQLError) -> [Row]
+  {
+    let own = part { _ in }
+    own.proposedKeys = keys
+    let cursor = try restricted(own, context, .first(needed))
+    var rows: [Row] = []
+    while rows.count < needed, let more = try await cursor.nextRows() { rows += more }
+    return rows
   }
 }

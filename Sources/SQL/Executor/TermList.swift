@@ -93,7 +93,8 @@ final class TermList {
   }
 
   private func read(_ entries: KeySelection, limit: Int?) -> TableRead {
-    executor.tableRead(path.relation, entries, path.relation.ownersOfEntries(limit: limit), direction: nil)
+    executor.tableRead(
+      path.relation, entries, path.relation.ownersOfEntries(limit: limit, meeting: ranges.window), direction: nil)
   }
 }
 

@@ -1,4 +1,5 @@
 import Expressions
+import Spatial
 
 /// All routines of this module. `FunctionCatalog` calls this once, by its name in the program (`linkedFunctions` in `Expressions`).
 @_silgen_name("apus_linked_functions")
@@ -47,6 +48,8 @@ package func makeLibrary() -> FunctionLibrary {
   library.defineRecordFunctions()
   library.defineCollatedFunctions()
   library.definePointFunctions()
+  library.defineBoxFunctions()
+  library.defineSpatialFunctions()
   library.defineArrayFunctions()
   library.defineSetFunctions()
   library.defineSearchFunctions()

@@ -29,6 +29,10 @@ package struct TermSearch: Sendable {
 
   /// A value that cannot be computed narrows nothing: the condition itself reports the error, if a row gets there.
   package func query(for condition: Expression) -> TermQuery {
+    if kinds.contains(.extent), let meeting = ExtentCondition(condition) {
+      let direct = query(meeting.left, near: meeting.right, by: meeting)
+      return direct.isAll ? query(meeting.right, near: meeting.left, by: meeting) : direct
+    }
     switch condition {
     case .inSession(_, let inner): return query(for: inner)
     case .and(let parts): return .and(index.narrowedToGroup(joiningBounds(parts.map(query))))
@@ -42,6 +46,17 @@ package struct TermSearch: Sendable {
       return query(operand, FunctionCatalog.operatorName(of: function), array, isList: true)
     default: return .all
     }
+  }
+
+  private func query(_ operand: Expression, near value: Expression, by condition: ExtentCondition) -> TermQuery {
+    guard let distance = condition.distance else { return query(operand, "&&", value) }
+    guard [value, distance].allSatisfy({ !$0.readsColumns && !$0.isVolatile }) else { return .all }
+    guard let context else { return query(operand, "&&", .constant(.null, value.type)) }
+    guard let shape = try? value.evaluate(row: [], context), let length = try? distance.evaluate(row: [], context)
+    else {
+      return .all
+    }
+    return query(operand, "&&", .constant(condition.window(around: shape, within: length), SQLType(.cube)))
   }
 
   private func query(_ operand: Expression, _ name: String?, _ value: Expression, isList: Bool = false) -> TermQuery {
@@ -88,9 +103,16 @@ package struct TermSearch: Sendable {
 
 extension IndexDescriptor {
   /// The number of its key that has the trigrams of a value; nil where it has none.
-  package func trigramKey(for value: Expression) -> Int? {
+  package func trigramKey(for value: Expression) -> Int? { key(with: .trigrams, for: value) }
+
+  /// Its key that has the extent of a value; nil where it has none.
+  package func extentKey(for value: Expression) -> ExtentKey? {
+    key(with: .extent, for: value).map { ExtentKey($0, of: self) }
+  }
+
+  private func key(with terms: TermKind, for value: Expression) -> Int? {
     zip(keys.dropFirst(leadingKeyCount), method?.keys ?? []).map { key, own in
-      own.terms == .trigrams && key.expression.withoutRecord.withoutRelabeling.isSame(as: value.withoutRelabeling)
+      own.terms == terms && key.expression.withoutRecord.withoutRelabeling.isSame(as: value.withoutRelabeling)
     }.firstIndex(of: true)
   }
 }
@@ -98,6 +120,7 @@ extension IndexDescriptor {
 extension TermKind {
   /// Whether a value of one type has terms that compare with those of a key of the other.
   fileprivate func compares(_ key: TypeKind, with value: TypeKind) -> Bool {
+    if self == .extent { return true }
     if key.equatesOtherBytes && key != .citext || value.equatesOtherBytes && value != .citext { return false }
     if self == .labels { return value == .ltree }
     if self == .value, key.order != nil || value.order != nil { return false }

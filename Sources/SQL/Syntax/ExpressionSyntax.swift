@@ -168,6 +168,8 @@ package struct WindowFrameSyntax: Sendable {
 package struct TypeNameSyntax: Hashable, Sendable {
   package var names: [String]
   package var modifiers: [Int]
+  /// A modifier before these that is no number, as in `geometry(Point, 4326)`.
+  package var word: String?
   package var isArray: Bool
   package var location: Int?
 

@@ -84,6 +84,7 @@ extension TreeReader {
     "macaddr8_ops", "range_ops", "timetz_ops", "bit_ops", "varbit_ops", "money_ops", "pg_lsn_ops", "xid8_ops",
     "citext_ops",
     "citext_pattern_ops", "btree_hstore_ops", "ltree_ops", "vector_ops", "halfvec_ops", "sparsevec_ops",
+    "btree_geometry_ops", "btree_geography_ops", "cube_ops",
   ]
 
   package mutating func constraint(_ body: ParseNode, of column: String? = nil, isOfNewTable: Bool = false)

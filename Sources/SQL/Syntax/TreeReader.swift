@@ -301,23 +301,32 @@ package struct TreeReader {
     guard let node else { return TypeNameSyntax(names: [], modifiers: [], isArray: false, location: nil) }
     let body = node["TypeName"] ?? node
     var modifiers: [Int] = []
+    var word: String?
     // Any other modifier stays unread.
-    for modifier in body.list("typmods") {
+    for (place, modifier) in body.list("typmods").enumerated() {
+      if place == 0, let name = modifier["ColumnRef"] {
+        word = name.qualifiedName("fields", partsMax: 1).first
+        _ = name.location
+      }
       guard let constant = modifier["A_Const"] else { continue }
       if let value = constant["ival"]?.integer {
         modifiers.append(value)
       } else if let text = constant["sval"], let value = text.peek("sval")?.string.flatMap({ Int($0) }) {
         text.skip()
         modifiers.append(value)
+      } else if place == 0, let text = constant["sval"] {
+        word = text["sval"]?.string ?? ""
       }
     }
     // As in PostgreSQL, the bounds of an array type mean nothing.
     body["arrayBounds"]?.skip()
     // `%TYPE` names a column.
     let names = body.qualifiedName("names", partsMax: body.peek("pct_type") == nil ? 2 : 3)
-    return TypeNameSyntax(
+    var type = TypeNameSyntax(
       names: names, modifiers: modifiers, isArray: body["arrayBounds"] != nil,
       location: body.location)
+    type.word = word
+    return type
   }
 
   mutating func sortItems(_ nodes: [ParseNode]) throws(SQLError) -> [SortSyntax] {

@@ -42,6 +42,12 @@ package struct OperatorClass: Sendable {
     all += [(16_202, TypeKind.vector), (16_203, .halfvec), (16_204, .sparsevec)].map {
       made($0, .btree, "\(TypeCatalog.entry($1).internalName)_ops", $1)
     }
+    for (place, one) in ofShapes.enumerated() {
+      all.append(made(14_770 + place, one.method, one.name, one.name.contains("geography") ? .geography : .geometry))
+      all[all.count - 1].isStandard = one.isStandard
+    }
+    all.append(made(14_890, .gist, "gist_cube_ops", .cube))
+    all.append(made(14_891, .btree, "cube_ops", .cube))
     for vector in VectorClass.all {
       all.append(made(Int(vector.oid), vector.method, vector.name, vector.type))
       all[all.count - 1].isStandard = vector.isStandard
@@ -53,6 +59,15 @@ package struct OperatorClass: Sendable {
     }
     return all
   }()
+
+  private static let ofShapes: [(method: IndexMethod.Name, name: String, isStandard: Bool)] = [
+    (.btree, "btree_geometry_ops", true), (.btree, "btree_geography_ops", true), (.hash, "hash_geometry_ops", true),
+    (.gist, "gist_geometry_ops_2d", true), (.gist, "gist_geometry_ops_nd", false), (.gist, "gist_geography_ops", true),
+    (.spgist, "spgist_geometry_ops_2d", true), (.spgist, "spgist_geometry_ops_3d", false),
+    (.spgist, "spgist_geometry_ops_nd", false), (.spgist, "spgist_geography_ops_nd", true),
+    (.brin, "brin_geometry_inclusion_ops_2d", true), (.brin, "brin_geometry_inclusion_ops_3d", false),
+    (.brin, "brin_geometry_inclusion_ops_4d", false), (.brin, "brin_geography_inclusion_ops", true),
+  ]
 
   /// Without those of the extensions that the database lacks.
   static func all(in catalog: CatalogSnapshot) -> [OperatorClass] {
@@ -68,9 +83,11 @@ package struct OperatorClass: Sendable {
 
   /// The class of an extension that a definition has to name, by that name.
   static func named(in token: ArraySlice<UInt8>) -> OperatorClass? {
-    guard token.suffix(4).elementsEqual("_ops".utf8) else { return nil }
+    guard [token, token.dropLast(3)].contains(where: { $0.suffix(4).elementsEqual("_ops".utf8) }) else { return nil }
     let isOfTerms = token.starts(with: "gi".utf8)
-    return ofExtensions.first { (isOfTerms || $0.vector != nil) && token.elementsEqual($0.name.utf8) }
+    return ofExtensions.first {
+      (isOfTerms || $0.vector != nil || $0.terms == .extent) && token.elementsEqual($0.name.utf8)
+    }
   }
 
   package var vector: VectorClass? { VectorClass.all.first { $0.oid == oid } }
@@ -105,6 +122,8 @@ package struct OperatorClass: Sendable {
     case (_, "gist_ltree_ops"): .labels
     case (.gist, "tsquery_ops"): nil
     case (.hnsw, _), (.ivfflat, _): vector?.isServed == true ? .neighbours : nil
+    case (.gist, _), (.spgist, _), (.brin, _):
+      [TypeKind.point, .box, .geometry, .geography, .cube].contains { $0.oid == type } ? .extent : .value
     default: .value
     }
   }

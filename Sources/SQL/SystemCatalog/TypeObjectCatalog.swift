@@ -65,13 +65,21 @@ enum TypeObjectCatalog {
       + input.catalog.installedExtensions.map { object, known -> Row in
         [
           .oid(object.id.rawValue), .text(known.name), object.ownerOID,
-          .oid(RelationCatalog.schemaOID(object.schema, in: input.catalog)), .bool(known.schema == nil),
+          .oid(RelationCatalog.schemaOID(object.schema, in: input.catalog)), .bool(known.isRelocatable),
           .text(known.version),
         ] + dumpedMembers(of: object, in: input.catalog)
       }
   }
 
   private static func dumpedMembers(of object: TableDescriptor, in catalog: CatalogSnapshot) -> Row {
+    if object.extensionName == Extension.postgis.name,
+      let systems = catalog.relation(schema: object.schema, name: "spatial_ref_sys")
+    {
+      let isOfUser = "WHERE NOT \(SQLText.identifier(object.schema)).apus_has_reference_system(srid)"
+      return [
+        .array(ArrayValue([.oid(systems.id.rawValue)], of: .oid)), .array(ArrayValue([.text(isOfUser)], of: .text)),
+      ]
+    }
     guard let schema = object.cronSchema else { return [] }
     let ids = CronObjects.dumped.compactMap { catalog.relation(schema: schema, name: $0)?.id.rawValue }
     return [
@@ -94,8 +102,8 @@ enum TypeObjectCatalog {
     Extension.all.map { known -> Row in
       [
         .text(known.name), .text(known.version), .bool(input.catalog.has(known)), .bool(true),
-        .bool(known.name != Extension.cron.name),
-        .bool(known.schema == nil), known.schema.map { .text($0) } ?? .null, .text(known.comment),
+        .bool(!known.hasScript),
+        .bool(known.isRelocatable), known.schema.map { .text($0) } ?? .null, .text(known.comment),
       ]
     }
   }
@@ -136,12 +144,17 @@ enum TypeObjectCatalog {
       let id = object.id.rawValue
       rows.append(row(extensionClass, id, on: 2615, RelationCatalog.schemaOID(object.schema, in: catalog), "n"))
       rows += known.functions.map { row(functions, $0.id.rawValue, on: extensionClass, id, "e") }
-      if let schema = object.cronSchema {
-        rows.append(row(2615, RelationCatalog.schemaOID(schema, in: catalog), on: extensionClass, id, "e"))
-        for member in catalog.objects(in: schema) where catalog.cronExtension(owning: member) != nil {
-          rows.append(
-            row(member.function == nil ? classes : functions, member.id.rawValue, on: extensionClass, id, "e"))
-        }
+      for member in catalog.members(of: object) {
+        let (list, oid): (UInt32, UInt32) =
+          member.isSchema
+          ? (2615, RelationCatalog.schemaOID(member.name, in: catalog))
+          : member.domain != nil
+            ? (types, catalog.oid(of: DeclaredType(member.id, isArray: false)))
+            : (member.function == nil ? classes : functions, member.id.rawValue)
+        rows.append(row(list, oid, on: extensionClass, id, "e"))
+      }
+      if let required = known.required.flatMap({ catalog.installed(extension: $0) }) {
+        rows.append(row(extensionClass, id, on: extensionClass, required.id.rawValue, "n"))
       }
       if known.name == SearchLanguage.unaccent.name {
         rows.append(
@@ -161,7 +174,9 @@ enum TypeObjectCatalog {
         rows.append(row(types, SQLType(composite: id, isArray: true).oid, on: types, type, "i"))
         for (place, column) in object.columns.enumerated() where !column.isHidden {
           let own = column.domain.map { catalog.oid(of: $0.type) } ?? column.type.oid
-          if own >= 15_000 { rows.append(row(classes, id, column: place + 1, on: types, own, "n")) }
+          if own >= TypeKind.extensionOIDs.lowerBound {
+            rows.append(row(classes, id, column: place + 1, on: types, own, "n"))
+          }
         }
       }
       for (place, column) in object.columns.enumerated() {

@@ -231,7 +231,13 @@ final class DefinitionReplay {
       let query = """
         SELECT 1 FROM unnest($1::\(column[0])[]) WHERE (\(column[2]))::\(column[3])::text COLLATE "C" IS DISTINCT FROM \(column[1])::text COLLATE "C"
         """
-      if (try? trial.value(query, sample)) != nil { different.append("\(column[0]).\(column[1])") }
+      do {
+        if try trial.value(query, sample) != nil { different.append("\(column[0]).\(column[1])") }
+      } catch  where error.state(isOneOf: "0A000") {
+        findings.refuse("column \(column[0]).\(column[1])", error.message)
+      } catch {
+        // The trial lacks the table, or the source has given no sample.
+      }
     }
     findings.stop(
       at: different,

@@ -26,6 +26,7 @@ final class ImportEnd {
     let names = try present(all.map(\.name))
     let tables = all.filter { names.contains($0.name) }
     try setSequences()
+    try copyReferenceSystems()
     var different: [String] = []
     for table in tables where table.isFollowed { different += try difference(in: table) }
     // Only now: rows that an application has written to Apus too early would be lost.
@@ -93,6 +94,15 @@ final class ImportEnd {
       try apus.execute("SELECT setval($1::regclass, $2::bigint, $3::boolean)", [name] + state)
     }
     say("\(names.count) sequences are set.")
+  }
+
+  private func copyReferenceSystems() throws(PostgresError) {
+    guard let (table, rows) = try source.ownReferenceSystems(), try apus.has(relation: table) else { return }
+    let statement = """
+      INSERT INTO \(table) VALUES ($1, $2, $3, $4, $5)
+      ON CONFLICT (srid) DO UPDATE SET (auth_name, auth_srid, srtext, proj4text) = ROW($2, $3, $4, $5)
+      """
+    for row in rows { try apus.execute(statement, row) }
   }
 
   /// Each server counts its rows and adds up their hashes, at the same time.

@@ -69,6 +69,18 @@ struct ImportSource {
     try server.values(Self.relations(where: condition))
   }
 
+  /// The rows that users have added to PostGIS's `spatial_ref_sys`, with the name of that table.
+  func ownReferenceSystems() throws(PostgresError) -> (table: String, rows: [[String?]])? {
+    let query = """
+      SELECT extconfig[1]::regclass, extcondition[1] FROM pg_extension
+      WHERE extname = 'postgis' AND has_table_privilege(extconfig[1], 'SELECT')
+      """
+    guard let found = try server.execute(query).rows.first, let table = found[0] else { return nil }
+    let own = try server.execute(
+      "SELECT srid, auth_name, auth_srid, srtext, proj4text FROM \(table) \(found[1] ?? "") ORDER BY 1")
+    return (table, own.rows)
+  }
+
   func filledViews() throws(PostgresError) -> [String] { try names(where: "relkind = 'm' AND relispopulated") }
 
   func largeObjects() throws(PostgresError) -> [ImportFindings.Refusal] {

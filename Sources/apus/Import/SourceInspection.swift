@@ -102,6 +102,9 @@ struct SourceInspection {
       findings.notes.append(
         "The jobs of pg_cron are not copied, as they would run twice. Schedule them after --finish.")
     }
+    findings.note(
+      try source.ownReferenceSystems()?.rows.compactMap { $0[0] } ?? [],
+      "--finish copies these rows of spatial_ref_sys, but ST_Transform takes only the SRIDs of EPSG and ESRI")
     findings.note(try source.filledViews(), "Materialized views stay empty until --finish refreshes them")
     findings.note(
       tables.filter(\.isCopiedAtEnd).map(\.name),

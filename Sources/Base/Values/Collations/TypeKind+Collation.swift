@@ -40,8 +40,8 @@ extension TypeKind {
     collationNumber == other.collationNumber || order?.oid == other.order?.oid
   }
 
-  /// Whether texts or vectors may be equal that differ in more than their padding.
-  package var equatesOtherBytes: Bool { self == .citext || isDenseVector || isNondeterministic }
+  /// Whether texts, vectors or cubes may be equal that differ in more than their padding.
+  package var equatesOtherBytes: Bool { self == .citext || isDenseVector || self == .cube || isNondeterministic }
 
   package var isNondeterministic: Bool { collationNumber != 0 && collation?.definition.isDeterministic == false }
 
@@ -72,6 +72,7 @@ extension Datum {
     case .text(let text):
       return kind.collation.map { .bytes($0.sortKey(kind.significant(text))) } ?? self
     case .bytes(let held) where kind.isDenseVector: return .bytes(FloatVector.withoutNegativeZeros(held, as: kind))
+    case .bytes(let held) where kind == .cube: return .bytes(Cube(held: held).canonical)
     case .array(let array):
       guard let element = kind.element else { return self }
       return .array(

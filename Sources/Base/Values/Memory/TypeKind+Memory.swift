@@ -29,7 +29,7 @@ extension TypeKind {
     case .bytes:
       switch self {
       case .bytea: return 4
-      case .bit, .varbit, .vector, .halfvec: return 16
+      case .bit, .varbit, .vector, .halfvec, .geometry, .geography: return 16
       case .hstore: return 32
       default: return 96
       }

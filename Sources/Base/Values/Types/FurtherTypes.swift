@@ -29,10 +29,15 @@ extension TypeKind {
     ] + multiranges.map(\.multirange)
 
   /// Whether it exists only in a database that has its extension. Stored SQL names such a type by its id.
-  package var isOfExtension: Bool { (15_000..<16_384).contains(oid) }
+  package var isOfExtension: Bool { Self.extensionOIDs.contains(oid) }
+
+  /// The ids of the types, functions and operators of all extensions.
+  package static var extensionOIDs: Range<UInt32> { 14_000..<16_384 }
 
   /// Whether PostgreSQL has neither `=` nor an order for its values, or for its elements.
-  package var isIncomparable: Bool { [.json, .point, .snapshot, .txidSnapshot].contains(element ?? self) }
+  package var isIncomparable: Bool {
+    [.json, .point, .snapshot, .txidSnapshot, .box, .polygon, .box2d, .box3d, .spheroid].contains(element ?? self)
+  }
 
   package var isBitString: Bool { self == .bit || self == .varbit }
 }
@@ -52,6 +57,7 @@ enum HeldBytes {
     case .vector, .halfvec: try FloatVector(parsing: text, as: kind).held
     case .sparsevec: try SparseVector(parsing: text).held
     case .snapshot, .txidSnapshot: try parseSnapshot(text)
+    case _ where kind.isSpatial: try linkedSpatialFormats().parse(text, as: kind)
     default: nil
     }
   }
@@ -91,6 +97,7 @@ enum HeldBytes {
     case .lsn, .xid8, .tid, .point:
       guard bytes.count == (kind == .tid ? 6 : kind == .point ? 16 : 8) else { throw malformed }
       return bytes
+    case _ where kind.isSpatial: return try linkedSpatialFormats().parse(binary: bytes, as: kind)
     default: return nil
     }
   }
@@ -103,6 +110,7 @@ enum HeldBytes {
     case .ltree, .lquery, .ltxtquery: [1] + held
     case .vector, .halfvec: FloatVector(held: held, as: kind).binary
     case .sparsevec: SparseVector(held: held).binary
+    case _ where kind.isSpatial: linkedSpatialFormats().binary(held, as: kind)
     default: nil
     }
   }

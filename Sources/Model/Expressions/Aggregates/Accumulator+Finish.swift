@@ -58,6 +58,7 @@ extension Accumulator {
   ) throws(SQLError) -> Datum {
     if values.isEmpty { return .null }
     if case .ranges(let isUnion) = kind { return try Multirange.aggregate(values, isUnion: isUnion, as: result.kind) }
+    if case .gathered(let function, _) = kind { return try apply(function, to: values) }
     if kind == .collect {
       guard let element = result.kind.element else { throw Datum.mismatch("anyarray") }
       // Arrays become the rows of one more dimension.

@@ -51,7 +51,7 @@ enum Accumulator: Sendable {
     case .and, .or: self = .truth(nil)
     case .bitAnd, .bitOr, .bitXor: self = .bits(nil)
     case .concatenate: self = .text(nil, firstDelimiter: 0)
-    case .collect, .collectJSON, .ranges: self = .elements([])
+    case .collect, .collectJSON, .ranges, .gathered: self = .elements([])
     case .pairs: self = .pairMoments(PairMoments())
     case .variance:
       self =
@@ -109,6 +109,7 @@ enum Accumulator: Sendable {
         if value.isNull { throw SQLError(.invalidParameterValue, "field name must not be null") }
         values.append(second)
       }
+      if values.count >= 256, case .gathered(_, let step?) = kind { values = [try Accumulator.apply(step, to: values)] }
       self = .elements(values)
     case .moments(let count, let sum, let squares):
       let x: Numeric
@@ -160,6 +161,15 @@ enum Accumulator: Sendable {
     case (.vectors(let a), .vectors(let b)): self = .vectors(try a.adding(b, for: kind, as: type.kind))
     default: throw SQLError(.internalError, "partial aggregates of different kinds")
     }
+  }
+
+  /// Calls a function of `AggregateKind.gathered`.
+  static func apply(_ function: FunctionID, to values: [Datum]) throws(SQLError) -> Datum {
+    guard let function = FunctionCatalog.function(function) else {
+      throw SQLError(.internalError, "an aggregate has no function")
+    }
+    let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
+    return try function.call([.array(ArrayValue(values, of: function.argumentTypes[0]))], types: [], context)
   }
 
   /// Of equal values (`1.5` and `1.50`) the later one stays, as in PostgreSQL.

@@ -28,6 +28,8 @@ enum AggregateKind: Hashable, Sendable {
   case variance(isSample: Bool, isRoot: Bool)
   /// The statistics of pairs, as `corr(y, x)` and `regr_slope(y, x)`.
   case pairs(PairStatistic)
+  /// An aggregate of an extension, whose function takes an array of all values. `step` makes one value of such an array that can stand for it.
+  case gathered(FunctionID, step: FunctionID?)
 }
 
 extension AggregateKind {
@@ -58,6 +60,8 @@ extension AggregateKind {
     case "var_pop": self = .variance(isSample: false, isRoot: false)
     case "stddev", "stddev_samp": self = .variance(isSample: true, isRoot: true)
     case "stddev_pop": self = .variance(isSample: false, isRoot: true)
+    case let name where function.isImplemented:
+      self = .gathered(function.id, step: name.hasSuffix("extent") ? .diagonalOfShapes : nil)
     case let name:
       guard let statistic = PairStatistic(rawValue: name) else { return nil }
       self = .pairs(statistic)
@@ -83,7 +87,7 @@ extension AggregateKind {
   /// Whether a state grows with the rows, and has to be measured.
   var growsWithRows: Bool {
     switch self {
-    case .concatenate, .collect, .collectJSON, .ranges: true
+    case .concatenate, .collect, .collectJSON, .ranges, .gathered: true
     default: false
     }
   }

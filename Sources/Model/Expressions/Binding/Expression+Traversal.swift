@@ -158,7 +158,8 @@ extension Cast {
       type.category == "D" || type.category == "T" || type == .float4 || type == .float8 || type == .bytea
         || type.isObjectName || type.rangeSubtype?.category == "D"
     }
-    if from == .point && to.isText { return .stable }
+    if [.point, .box, .polygon].contains(from) && to.isText { return .stable }
+    if from.isSpatial || to.isSpatial { return .immutable }
     if from == .time && to.isText || from.isText && [.bytea, .float4, .float8].contains(to) { return .immutable }
     if from.isText || to.isText { return dependsOnSettings(from) || dependsOnSettings(to) ? .stable : .immutable }
     return (from == .timestampTZ) != (to == .timestampTZ) || to == .timeTZ ? .stable : .immutable

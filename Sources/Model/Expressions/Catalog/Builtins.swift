@@ -14,19 +14,19 @@ package enum Volatility: UInt8, Comparable, Sendable {
 
 /// What `pg_proc` says of a function.
 package struct FunctionSignature: Sendable {
-  var id: FunctionID
-  var name: String
-  var kind: BuiltinFunction.Kind
-  var argumentTypes: [TypeKind]
-  var argumentNames: [String] = []
+  package var id: FunctionID
+  package var name: String
+  package var kind: BuiltinFunction.Kind
+  package var argumentTypes: [TypeKind]
+  package var argumentNames: [String] = []
   /// Of a variadic function: the type of what may be repeated at the end; `any` for values of any types.
-  var variadicType: TypeKind?
-  var defaults: [String] = []
-  var returnType: TypeKind
-  var returnsSet = false
-  var outputs: [BuiltinFunction.Output] = []
-  var isStrict: Bool
-  var volatility: Volatility
+  package var variadicType: TypeKind?
+  package var defaults: [String] = []
+  package var returnType: TypeKind
+  package var returnsSet = false
+  package var outputs: [BuiltinFunction.Output] = []
+  package var isStrict: Bool
+  package var volatility: Volatility
 }
 
 extension FunctionSignature {
@@ -48,6 +48,11 @@ package final class BuiltinFunction: Sendable {
   package struct Output: Sendable {
     package var name: String
     package var type: TypeKind
+
+    package init(name: String, type: TypeKind) {
+      self.name = name
+      self.type = type
+    }
   }
 
   private let signature: FunctionSignature

@@ -14,8 +14,42 @@ package struct Extension: Sendable {
   package var aliases: [String] = []
   /// The only schema that it can be in.
   package var schema: String?
-  /// How the names of its functions begin, if they look at PostgreSQL's pages. Each call is refused.
+  /// How the names of the functions begin that Apus lacks. Each call is refused.
   package var refused: [String] = []
+  /// Ordinary objects in its schema, which a script makes: relations and domains by name, functions as `name(types)`,
+  /// with the ids of built-in types and the names of domains.
+  package var members: Set<String> = []
+  /// The extension that has to be there before it.
+  package var required: String?
+
+  /// Whether all of its functions are refused, because they look at PostgreSQL's pages.
+  package var isOfPages: Bool { !refused.isEmpty && oids.isEmpty }
+  /// Whether `CREATE EXTENSION` runs a script. That needs a superuser.
+  package var hasScript: Bool { name == Self.cron.name || !members.isEmpty }
+  package var isRelocatable: Bool { schema == nil && members.isEmpty }
+
+  package static let postgis = Extension(
+    name: "postgis", version: "3.3.2", comment: "PostGIS geometry and geography spatial types and functions",
+    oids: 14_000..<14_800, refused: ["st_", "_st_", "postgis_", "populate_geometry_columns", "dropgeometrytable"],
+    members: [
+      "spatial_ref_sys", "geometry_columns", "geography_columns", "find_srid(1043 1043 1043)",
+      "addgeometrycolumn(1043 1043 23 1043 23 16)", "addgeometrycolumn(1043 1043 1043 23 1043 23 16)",
+      "addgeometrycolumn(1043 1043 1043 1043 23 1043 23 16)", "dropgeometrycolumn(1043 1043)",
+      "dropgeometrycolumn(1043 1043 1043)", "updategeometrysrid(1043 1043 23)", "updategeometrysrid(1043 1043 1043 23)",
+      "st_estimatedextent(25 25)", "st_estimatedextent(25 25 25)",
+    ])
+
+  package static let cube = Extension(
+    name: "cube", version: "1.5", comment: "data type for multidimensional cubes", oids: 14_800..<14_900)
+
+  package static let earthDistance = Extension(
+    name: "earthdistance", version: "1.1", comment: "calculate great-circle distances on the surface of the Earth",
+    oids: 14_900..<14_950,
+    members: [
+      "earth", "earth()", "sec_to_gc(701)", "gc_to_sec(701)", "ll_to_earth(701 701)", "latitude(earth)",
+      "longitude(earth)",
+      "earth_distance(earth earth)", "earth_box(earth 701)",
+    ], required: cube.name)
 
   /// Its tables and functions are ordinary objects of the schema `cron`.
   package static let cron = Extension(name: "pg_cron", version: "1.6", comment: "Job scheduler for PostgreSQL")
@@ -25,7 +59,7 @@ package struct Extension: Sendable {
     name: "plpgsql", version: "1.0", comment: "PL/pgSQL procedural language", schema: "pg_catalog")
 
   package static let all: [Extension] = [
-    language, cron,
+    language, cron, postgis, cube, earthDistance,
     Extension(
       name: "bloom", version: "1.0", comment: "bloom access method - signature file based index", oids: 15_970..<15_980),
     Extension(
@@ -86,7 +120,8 @@ package struct Extension: Sendable {
   /// The one that a type, a function or an operator belongs to.
   package static func owning(_ oid: UInt32) -> Extension? {
     let oid = FunctionID(oid).withoutLetters.rawValue
-    return (15_000..<16_384).contains(oid) ? all.first { $0.oids.contains(oid) || $0.laterOIDs.contains(oid) } : nil
+    return TypeKind.extensionOIDs.contains(oid)
+      ? all.first { $0.oids.contains(oid) || $0.laterOIDs.contains(oid) } : nil
   }
 
   /// The one that has a function of this name, perhaps beside those of `pg_catalog`.
@@ -118,4 +153,11 @@ extension [TypeKind] {
   /// Whether one of them is a type of an extension, or an array of one. An overload that takes such a type counts only for a call
   /// with one, so that it cannot make a call with literals ambiguous in a database without the extension.
   var includeExtension: Bool { contains(where: \.isOfExtension) }
+}
+
+extension FunctionID {
+  /// The distance between the extent in a term of an index and a stored `Extent`. No statement can name it.
+  package static let gapOfTerm = FunctionID(9500)
+  /// A line between two corners of the box around an array of shapes. No statement can name it.
+  package static let diagonalOfShapes = FunctionID(9501)
 }

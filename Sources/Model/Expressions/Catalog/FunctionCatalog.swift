@@ -96,7 +96,8 @@ package enum FunctionCatalog {
       for definition in operators {
         if definition.right != .any { operatorsByName[definition.name, default: []].append(definition) }
         operatorsByID[definition.oid] = definition
-        operatorsByFunction[definition.function] = definition
+        // `?#` of boxes is another name for `&&`.
+        if definition.name != "?#" || definition.left != .box { operatorsByFunction[definition.function] = definition }
       }
       library.defineComparisons(operators)
       readFunctions(library)

@@ -39,6 +39,11 @@ package struct Cast: Sendable {
   private func convert(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
     if let converted = try further(datum) { return converted }
     if let converted = try ofVector(datum) { return converted }
+    if from.kind.isSpatial || to.kind.isSpatial,
+      let converted = try linkedSpatialFormats().cast(datum, from: from.kind, to: to.kind)
+    {
+      return converted
+    }
     switch to.representation {
     case .text: return to.kind == .quotedChar ? try toQuotedChar(datum) : try toText(datum, context)
     case .int2, .int4, .int8, .oid, .float4, .float8, .numeric:

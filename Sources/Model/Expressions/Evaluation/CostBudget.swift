@@ -113,7 +113,9 @@ extension BuiltinFunction {
     "substr", "left", "right", "lower", "upper", "md5", "in_hash_partition", "in_integer_set", "array_element",
     "l2_distance", "cosine_distance", "l1_distance", "vector_negative_inner_product", "halfvec_negative_inner_product",
     "vector_bound", "jsonb_object_field", "jsonb_object_field_text", "jsonb_array_element", "jsonb_array_element_text",
-    "jsonb_build_array", "jsonb_build_object",
+    "jsonb_build_array", "jsonb_build_object", "gap_of_term", "geometry_overlaps", "geography_overlaps", "on_pb",
+    "box_contain_pt", "box_overlap", "point_distance", "st_x", "st_y", "st_point", "st_makepoint", "st_makeenvelope",
+    "st_setsrid",
   ]
 
   /// What a call costs in a `CostBudget`; nil where it may take long.

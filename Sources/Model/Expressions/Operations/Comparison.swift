@@ -172,7 +172,7 @@ extension Comparator {
     case (.float4, .float4), (.float4, .float8), (.float8, .float4), (.float8, .float8): self = .float
     case (.numeric, .numeric): self = .numeric
     case (.text, .text): self = left == .char ? .paddedText : left == .citext ? .equating(.citext) : .text
-    case (.bytes, .bytes): self = left.isDenseVector ? .equating(left) : .bytes
+    case (.bytes, .bytes): self = left.equatesOtherBytes ? .equating(left) : .bytes
     case (.date, .date), (.time, .time), (.timestamp, .timestamp), (.timestampTZ, .timestampTZ): self = .instant
     case (.date, .timestamp), (.timestamp, .date): self = .dateAndTimestamp
     case (.date, .timestampTZ), (.timestamp, .timestampTZ), (.timestampTZ, .date), (.timestampTZ, .timestamp):
@@ -188,7 +188,7 @@ extension FunctionLibrary {
   mutating func defineComparisons(_ operators: [BuiltinOperator]) {
     for definition in operators {
       guard let operation = ComparisonOperation(rawValue: definition.name), let left = definition.left,
-        definition.result == .boolean, left != .point, let comparator = Comparator(left, definition.right)
+        definition.result == .boolean, left != .point, left != .box, let comparator = Comparator(left, definition.right)
       else { continue }
       define(definition.function, .comparison(operation, comparator))
     }

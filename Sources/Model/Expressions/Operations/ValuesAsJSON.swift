@@ -31,7 +31,7 @@ extension TextBuffer {
     case .bool(let flag): try append(flag ? "true" : "false")
     case .int8 where type.kind == .money: try append(quoting: try outputText(value, type, context))
     case .json, .jsonb, .int2, .int4, .int8: try append(value, as: type, settings: context.settings)
-    case .bytes where type.kind == .hstore:
+    case .bytes where type.kind == .hstore || type.kind == .geometry:
       try append(try Cast(from: type, to: SQLType(.json), isExplicit: true).apply(value, context).jsonText())
     case .array(let array):
       try append(json: array.elements[...], of: SQLType(array.elementType), array.dimensions[...], context, separator)

@@ -22,6 +22,8 @@ package enum TermKind: UInt8, Sendable {
   case labels = 9
   /// A vector. Its terms come from a `NearestMethod`, which serves no condition.
   case neighbours = 10
+  /// A shape, a point, a box or a cube: see `ExtentTerms`.
+  case extent = 11
 
   /// The operators that it serves, with the key on their left.
   package var operators: [String] {
@@ -36,6 +38,7 @@ package enum TermKind: UInt8, Sendable {
     case .lexemes: ["@@", "@@@"]
     case .trigrams: ["~~", "~~*", "~", "~*", "=", "%", "%>", "%>>"]
     case .interval: ["&&", "@>", "<@", "-|-", "=", ">>=", "<<="]
+    case .extent: ExtentCondition.operators
     }
   }
 
@@ -51,6 +54,7 @@ package enum TermKind: UInt8, Sendable {
     case (.lexemes, .bytes(let held)): return try TextVector(held: held).lexemes.map { Array($0.word) }
     case (.trigrams, .text(let text)): return Trigram.all(of: text).map(\.bytes)
     case (.interval, _): return [IntervalTerms(value)?.term ?? []]
+    case (.extent, _): return Extent(of: value, as: type.kind).map { [ExtentTerms(ofKey: type).term(of: $0)] } ?? []
     case (.pairs, .bytes(let held)):
       return (KeyValueStore(held: held)?.pairs ?? []).flatMap { [JSONTerms.term(ofKey: $0.key), Self.term(of: $0)] }
     case (.labels, _):

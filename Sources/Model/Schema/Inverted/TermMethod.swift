@@ -25,6 +25,9 @@ struct TermMethod: AccessMethod {
   func query(ofKey number: Int, _ name: String, _ value: Datum, as type: SQLType, _ settings: SearchSettings)
     throws(SQLError) -> TermQuery
   {
-    try keys[number].terms.query(name, value, as: type, settings).ofKey(number)
+    if keys[number].terms == .extent, let window = Extent(of: value, as: type.kind) {
+      return .any(ExtentKey(number, of: index).ranges(meeting: window))
+    }
+    return try keys[number].terms.query(name, value, as: type, settings).ofKey(number)
   }
 }

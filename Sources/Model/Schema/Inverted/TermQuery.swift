@@ -9,13 +9,17 @@ package typealias IndexTerm = [UInt8]
 package struct TermRange: Sendable {
   package var first: IndexTerm
   package var last: IndexTerm
+  /// Of terms with extents: only those count that meet this one.
+  package var window: Extent?
 
   package init(first: IndexTerm, last: IndexTerm) { (self.first, self.last) = (first, last) }
 
   package var isSingle: Bool { first == last }
 
   func prefixed(by prefix: IndexTerm) -> TermRange {
-    TermRange(first: first.stored(behind: prefix), last: last.stored(behind: prefix))
+    var range = TermRange(first: first.stored(behind: prefix), last: last.stored(behind: prefix))
+    range.window = window
+    return range
   }
 }
 
@@ -106,10 +110,21 @@ extension TableDescriptor {
   }
 
   /// Of the same: what yields the primary keys of the entries' rows.
-  package func ownersOfEntries(limit: Int?) -> RowPipeline {
-    let owner = columns.indices.drop { columns[$0].type != .bytea }.dropFirst().map {
-      Expression.column($0, columns[$0].type)
-    }
-    return RowPipeline(filter: nil, output: .rows(projection: owner, limit: limit))
+  /// - Parameter window: what the extents in the entries' terms have to meet.
+  package func ownersOfEntries(limit: Int?, meeting window: Extent? = nil) -> RowPipeline {
+    RowPipeline(
+      filter: window.map { entries(within: 0, of: $0) }, output: .rows(projection: ownerOfEntry, limit: limit))
   }
+
+  /// Of the same: the columns with the primary key of an entry's row.
+  package var ownerOfEntry: [Expression] {
+    columns.indices.dropFirst(termPosition + 1).map { .column($0, columns[$0].type) }
+  }
+
+  package var termPosition: Int { columns.firstIndex { $0.type == .bytea } ?? 0 }
+}
+
+extension [TermRange] {
+  /// The one that all of them have.
+  package var window: Extent? { first?.window.flatMap { own in allSatisfy { $0.window == own } ? own : nil } }
 }

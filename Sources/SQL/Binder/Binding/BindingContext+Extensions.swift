@@ -35,12 +35,13 @@ extension BindingContext {
     return true
   }
 
-  /// - Throws: 0A000 for a function of an extension that looks at PostgreSQL's pages.
-  func requireNoPageFunction(_ call: FunctionCallSyntax) throws(SQLError) {
+  /// - Throws: 0A000 for a function that an extension has in PostgreSQL, and not here.
+  func requireNoRefusedFunction(_ call: FunctionCallSyntax) throws(SQLError) {
     let name = call.name.last ?? ""
     for owner in Extension.all where owner.refused.contains(where: name.hasPrefix) && reaches(owner, by: call.name) {
-      throw .unsupported(
-        "the function \(name)", hint: "Apus has no pages. See sys.tablets and apus check.", at: call.location)
+      let hint =
+        owner.isOfPages ? "Apus has no pages. See sys.tablets and apus check." : "pg_proc lists those that Apus has."
+      throw .unsupported("the function \(name)", hint: hint, at: call.location)
     }
   }
 
@@ -90,6 +91,18 @@ extension String {
 }
 
 extension ExpressionBinder {
+  /// Whether a call of an extension's function means its aggregate. A function of the same name takes an array, or more arguments.
+  func meansAggregateOfExtension(_ call: FunctionCallSyntax) -> Bool {
+    let named = FunctionCatalog.extensionFunctions(named: call.name.last ?? "").filter {
+      $0.argumentTypes.count == call.arguments.count
+    }
+    guard named.contains(where: { $0.kind == .aggregate }) else { return false }
+    if !call.isPlain || named.allSatisfy({ $0.kind == .aggregate }) { return true }
+    var probe = self
+    probe.isInsideAggregate = true
+    return (try? probe.unsettled(call.arguments))?.allSatisfy { $0.type.kind.element == nil } ?? false
+  }
+
   /// The key of `h['key']`.
   mutating func storeKey(_ subscripts: [SubscriptSyntax], at location: Int?) throws(SQLError) -> Expression {
     guard subscripts.count == 1, !subscripts[0].isSlice, let key = subscripts[0].upper else {

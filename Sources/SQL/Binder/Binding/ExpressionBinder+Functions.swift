@@ -42,12 +42,15 @@ extension ExpressionBinder {
     let isOfExtension = context.isOfExtension(call)
     if call.name.count > 1, call.name[0] != "pg_catalog", !isOfExtension {
       guard call.name[0] == "information_schema", name.hasPrefix("_pg_") else {
-        try context.requireNoPageFunction(call)
+        try context.requireNoRefusedFunction(call)
         throw try undefinedFunction(call)
       }
     }
+    if call.window != nil, !isOfExtension { try context.requireNoRefusedFunction(call) }
     if let window = call.window { return try windowFunction(name, call, over: window) }
-    if call.isWithinGroup || FunctionCatalog.hasAggregate(named: name, in: context.dialect) {
+    if call.isWithinGroup || FunctionCatalog.hasAggregate(named: name, in: context.dialect)
+      || isOfExtension && meansAggregateOfExtension(call)
+    {
       return try aggregate(name, call)
     }
     try call.requireNoPartOfAggregate()
@@ -58,7 +61,7 @@ extension ExpressionBinder {
     if let session = try sessionFunction(name, call) { return session }
     if FunctionCatalog.functions(named: name, in: context.dialect).isEmpty, !isOfExtension {
       if let field = try fieldOfRow(call) { return field }
-      try context.requireNoPageFunction(call)
+      try context.requireNoRefusedFunction(call)
       if Extension.providing(function: name) != nil || Extension.type(named: name) != nil {
         throw try undefinedFunction(call)
       }
@@ -133,6 +136,7 @@ extension ExpressionBinder {
     let named =
       FunctionCatalog.functions(named: name, in: context.dialect)
       + FunctionCatalog.laterFunctions(named: name, in: context.dialect)
+      + FunctionCatalog.extensionFunctions(named: name)
     let fitting = named.first { function in
       call.argumentNames.allSatisfy { $0.isEmpty || function.argumentNames.contains($0) }
     }

@@ -34,14 +34,15 @@ extension ExpressionBinder {
       guard isBuiltIn, !isOwn else {
         throw SQLError(.undefinedObject, "type \"\(syntax.names.joined(separator: "."))\" does not exist")
       }
-      type = try TypeCatalog.named(name, modifiers: modifiers)
+      type = try TypeCatalog.named(name, word: syntax.word, modifiers: modifiers)
       if type.kind == .interval, let restricted = try restrictedInterval(syntax) { type = restricted }
     } catch {
       guard error.state == .undefinedObject, let own = madeByUser(syntax.names) else {
         throw error.at(syntax.location)
       }
       do {
-        type = own.kind.isFloatVector && !modifiers.isEmpty ? try VectorRules(own.kind).type(modifiers: modifiers) : own
+        let isModified = syntax.word != nil || (own.kind.isFloatVector || own.kind.isShape) && !modifiers.isEmpty
+        type = isModified ? try TypeCatalog.type(own.kind, word: syntax.word, modifiers: modifiers) : own
       } catch { throw error.at(syntax.location) }
     }
     if type.representation == .none, TypeCatalog.entry(type.kind).type != "p" {
@@ -104,6 +105,9 @@ extension BindingContext {
   }
 
   func requireKnownToAllNodes(_ type: SQLType) throws(SQLError) {
+    if catalog.clusterVersion < ClusterVersion.maps, [.box, .polygon].contains(type.kind.element ?? type.kind) {
+      try catalog.requireUpgrade(for: "boxes and polygons", to: ClusterVersion.maps)
+    }
     guard catalog.clusterVersion < ClusterVersion.points,
       [.point, .snapshot, .txidSnapshot].contains(type.kind.element ?? type.kind)
     else { return }

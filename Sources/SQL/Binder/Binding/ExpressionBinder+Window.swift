@@ -139,6 +139,7 @@ extension ExpressionBinder {
       end: .currentRow, type: .int8)
     if FunctionCatalog.hasAggregate(named: name, in: context.dialect)
       || FunctionCatalog.laterFunctions(named: name, in: context.dialect).first?.kind == .aggregate
+      || context.isOfExtension(call) && meansAggregateOfExtension(call)
     {
       if call.isDistinct {
         throw SQLError(.featureNotSupported, "DISTINCT is not implemented for window functions", at: call.location)

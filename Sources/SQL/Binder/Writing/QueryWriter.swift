@@ -376,7 +376,9 @@ struct QueryWriter {
   }
 
   func type(_ type: TypeNameSyntax) -> String {
-    let modifiers = type.modifiers.isEmpty ? "" : "(\(type.modifiers.map(String.init).joined(separator: ",")))"
+    let word = type.word.map { (try? ShapeModifier.type(.geometry, word: $0, numbers: []))?.shapeModifier?.word ?? $0 }
+    let listed = [word].compactMap { $0 } + type.modifiers.map(String.init)
+    let modifiers = listed.isEmpty ? "" : "(\(listed.joined(separator: ",")))"
     if let own = spelling.object(at: type.location) { return own + modifiers + (type.isArray ? "[]" : "") }
     if let known = try? ExpressionBinder.type(type) { return TypeCatalog.format(known) }
     return type.names.map(Deparser.quoted).joined(separator: ".") + modifiers + (type.isArray ? "[]" : "")

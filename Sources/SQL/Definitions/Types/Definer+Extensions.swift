@@ -6,10 +6,10 @@ import Syntax
 import Values
 
 extension Definer {
-  /// All extensions but `pg_cron` are trusted: `CREATE` on the database is enough.
+  /// All extensions without a script are trusted: `CREATE` on the database is enough.
   func createExtension(_ name: String, _ options: [OptionSyntax], ifNotExists: Bool) async throws(SQLError) {
     let isCron = name == Extension.cron.name
-    let changes = try schemaChanges("CREATE EXTENSION", isOneStep: !isCron)
+    let changes = try schemaChanges("CREATE EXTENSION", isOneStep: Extension.named(name)?.hasScript != true)
     if name == Extension.language.name || catalog.installed(extension: name) != nil {
       let existing = "extension \"\(name)\" already exists"
       guard ifNotExists else { throw SQLError(.duplicateObject, existing) }
@@ -28,13 +28,15 @@ extension Definer {
     }
     try requireUpgradedCluster(for: "extensions")
     if name == "vector" { try catalog.requireUpgrade(for: "vectors", to: ClusterVersion.vectors) }
+    if known.oids.overlaps(Extension.postgis.oids.lowerBound..<Extension.earthDistance.oids.upperBound) {
+      try catalog.requireUpgrade(for: "spatial types", to: ClusterVersion.maps)
+    }
     try rights.require(.create, on: shown(facts.databaseObject(in: catalog)))
     var given = isCron ? "pg_catalog" : nil
     for option in options {
       switch (option.name, option.value) {
       case ("schema", .text(let schema)): given = schema
       case ("new_version", .text(let version)): try known.require(version: version)
-      // No extension needs another one.
       case ("cascade", _): break
       default: throw .unsupported("the option \(option.name) of an extension", at: option.location)
       }
@@ -43,18 +45,40 @@ extension Definer {
       .installedExtension(name), schema: try schema(named: given, for: known),
       name: TableDescriptor.objectName(ofExtension: name))
     object.comments[.whole] = known.comment
-    if isCron {
-      try catalog.requireUpgrade(for: "jobs", to: ClusterVersion.jobs)
-      try rights.requireSuperuser(to: "create extension \"\(name)\"")
-      let path = try settings.value("search_path")
-      try await session.runPart("SELECT pg_catalog.set_config('search_path', 'pg_catalog, pg_temp', true)")
-      for part in try SQLParser.parse(CronScript.text).statements { try await session.runPart(part.text) }
-      try await session.runPart("SELECT set_config('search_path', \(SQLText.dollarQuoted(path, tag: "p")), true)")
-    }
+    if isCron { try catalog.requireUpgrade(for: "jobs", to: ClusterVersion.jobs) }
+    if known.hasScript { try rights.requireSuperuser(to: "create extension \"\(name)\"") }
+    let cascades = options.contains { $0.name == "cascade" }
+    let base = try await schema(ofRequired: known.required, orCreateIn: cascades ? object.schema : nil)
+    if isCron { try await run(script: CronScript.text) }
     try await changes.change(.createObject(object))
-    if known.refused.isEmpty { return }
+    let own = SQLText.identifier(object.schema)
+    if name == Extension.postgis.name { try await run(script: MapScripts.postgis(in: own)) }
+    if let base { try await run(script: MapScripts.earthDistance(in: own, cubeIn: SQLText.identifier(base))) }
+    guard known.isOfPages else { return }
     let message = "extension \"\(name)\" is kept for dumps, and its functions are refused: Apus has no pages"
     try await notice(SQLError("00000", message), .notice)
+  }
+
+  /// The schema of the extension that another one needs; nil where it needs none.
+  private func schema(ofRequired name: String?, orCreateIn schema: String?) async throws(SQLError) -> String? {
+    guard let name else { return nil }
+    if let installed = catalog.installed(extension: name) { return installed.schema }
+    guard let schema else {
+      throw SQLError(
+        .undefinedObject, "required extension \"\(name)\" is not installed",
+        hint: "Use CREATE EXTENSION ... CASCADE to install required extensions too.")
+    }
+    try await notice(SQLError("00000", "installing required extension \"\(name)\""), .notice)
+    try await session.runPart("CREATE EXTENSION \(name) SCHEMA \(SQLText.identifier(schema))")
+    return schema
+  }
+
+  /// No name in a script can lead to an object of a user.
+  private func run(script: String) async throws(SQLError) {
+    let path = try settings.value("search_path")
+    try await session.runPart("SELECT pg_catalog.set_config('search_path', 'pg_catalog, pg_temp', true)")
+    for part in try SQLParser.parse(script).statements { try await session.runPart(part.text) }
+    try await session.runPart("SELECT set_config('search_path', \(SQLText.dollarQuoted(path, tag: "p")), true)")
   }
 
   /// - Parameter name: nil for the first schema of the search path.

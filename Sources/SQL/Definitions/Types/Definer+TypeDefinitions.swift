@@ -74,6 +74,9 @@ extension Definer {
       try await changes.redefine(object.id) { $0.name = TableDescriptor.objectName(ofCollation: name) }
     case .move(let name):
       if let known = object.extensionName.flatMap(Extension.named) {
+        guard known.members.isEmpty else {
+          throw SQLError(.featureNotSupported, "extension \"\(known.name)\" does not support SET SCHEMA")
+        }
         let schema = try schema(named: name, for: known)
         return try await changes.redefine(object.id) { $0.schema = schema }
       }

@@ -25,12 +25,14 @@ struct TermHeads {
   private indirect enum Lists {
     case all
     /// Nil where no entry can match.
-    case one(Lookup?)
+    case one(Lookup?, window: Extent?)
     case atLeast(Int, [Lists])
   }
 
   private let lists: Lists
   private let headCount: Int
+  /// In the rows of the lookups, which have the key of the entries.
+  private let termPosition: Int
   let lookups: [Lookup]
 
   init(_ compiled: Compiled, at site: LookupSite, _ executor: Executor, among all: Lookups) throws(SQLError) {
@@ -46,13 +48,16 @@ struct TermHeads {
       case .all: return .all
       case .atLeast(let needed, let parts): return .atLeast(needed, try parts.map(read))
       case .any(let ranges):
-        guard let keys = try site.relation.entries(withTermsIn: ranges, behind: prefixes) else { return .one(nil) }
+        guard let keys = try site.relation.entries(withTermsIn: ranges, behind: prefixes) else {
+          return .one(nil, window: nil)
+        }
         lookups.append(Lookup(.ranges(keys.asRanges, rowsMax: count), at: site, executor, among: all))
-        return .one(lookups.last)
+        return .one(lookups.last, window: ranges.window)
       }
     }
     lists = try read(query)
     headCount = count
+    termPosition = site.relation.termPosition
     self.lookups = lookups
   }
 
@@ -62,8 +67,14 @@ struct TermHeads {
   private func entries(of lists: Lists) -> [Row]? {
     switch lists {
     case .all: return nil
-    case .one(nil): return []
-    case .one(let lookup?): return lookup.failure == nil && lookup.rows.count < headCount ? lookup.rows : nil
+    case .one(nil, _): return []
+    case .one(let lookup?, let window):
+      guard lookup.failure == nil, lookup.rows.count < headCount else { return nil }
+      guard let window else { return lookup.rows }
+      return lookup.rows.filter { row in
+        guard case .bytes(let term) = row[termPosition] else { return true }
+        return term.withUnsafeBufferPointer(ExtentTerms.extent).gap(to: window) == 0
+      }
     case .atLeast(let needed, let parts):
       // A row that satisfies enough parts is in one of any so many of them.
       let count = parts.count - needed + 1

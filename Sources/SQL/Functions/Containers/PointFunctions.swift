@@ -14,9 +14,7 @@ extension FunctionLibrary {
       let scaled = try a.times(Point(x: b.x, y: -b.y))
       return .bytes(Point(x: try quotient(scaled.x, divisor), y: try quotient(scaled.y, divisor)).held)
     }
-    points("point_distance") { (a, b) throws(SQLError) in
-      .float8(try length(try sum(a.x, -b.x), try sum(a.y, -b.y)))
-    }
+    points("point_distance") { (a, b) throws(SQLError) in .float8(try a.distance(to: b)) }
     points("point_slope") { (a, b) throws(SQLError) in
       if isNear(a.x, b.x) { return .float8(.infinity) }
       if isNear(a.y, b.y) { return .float8(0) }
@@ -56,20 +54,24 @@ extension Point {
     return .bytes(point.held)
   }
 
+  func distance(to other: Point) throws(SQLError) -> Double { try length(try sum(x, -other.x), try sum(y, -other.y)) }
+
+  /// Coordinates that differ by no more than this are equal to PostgreSQL's geometric operators.
+  static let tolerance = 1e-6
+
   fileprivate func times(_ other: Point) throws(SQLError) -> Point {
     Point(
       x: try sum(try product(x, other.x), -(try product(y, other.y))),
       y: try sum(try product(x, other.y), try product(y, other.x)))
   }
 
-  fileprivate func isSame(as other: Point) -> Bool {
+  func isSame(as other: Point) -> Bool {
     guard [x, y, other.x, other.y].contains(where: \.isNaN) else { return isNear(x, other.x) && isNear(y, other.y) }
     return Datum.equal(.float8(x), .float8(other.x)) && Datum.equal(.float8(y), .float8(other.y))
   }
 }
 
-/// Coordinates that differ by no more than this are equal to PostgreSQL's geometric operators.
-private let tolerance = 1e-6
+private let tolerance = Point.tolerance
 
 private func isNear(_ a: Double, _ b: Double) -> Bool { a == b || abs(a - b) <= tolerance }
 

@@ -21,7 +21,8 @@ struct NearestPath {
     guard case .sort(let keys) = sorted.operation, limit.limit != nil, limit.ties == nil, let key = keys.first,
       !key.descending, !key.nullsFirst, planning.context.optimizes, planning.penalty(.indexScan) == 0,
       case .call(let function, let operands, let type) = sorted.input.expanded(OrderKey(key, in: sorted).value),
-      [.float8, .float4].contains(type.kind), operands.count == 2, Extension.owning(function.rawValue) != nil,
+      [.float8, .float4].contains(type.kind), operands.count == 2,
+      Extension.owning(function.rawValue) != nil || FunctionCatalog.operatorName(of: function) == "<->",
       !sorted.isVolatile,
       let side = operands.firstIndex(where: \.readsColumns), !operands[1 - side].readsColumns,
       let (scan, replacing) = sorted.input.site(of: operands[side])
@@ -83,6 +84,7 @@ extension IndexDescriptor {
   /// Whether it finds the rows with the least distance.
   /// - Parameter name: the operator of the distance, with the operand on its left.
   fileprivate func orders(by name: String?, of operand: Expression) -> Bool {
+    if name == "<->", extentKey(for: operand) != nil { return true }
     guard let nearest else { return ["<->", "<->>", "<->>>"].contains(name) && trigramKey(for: operand) != nil }
     return nearest.orderingOperator == name && keys.last?.expression.withoutRecord.isEquivalent(to: operand) == true
   }

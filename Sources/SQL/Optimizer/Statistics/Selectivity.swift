@@ -192,9 +192,14 @@ struct Selectivity {
     case .not(let operand): return tried(condition)?.fraction ?? 1 - part(operand)
     default: break
     }
-    guard let tried = tried(condition) else { return guess(condition) }
+    guard let tried = tried(condition) else {
+      return ExtentCondition(condition) == nil ? guess(condition) : Self.meeting
+    }
     return tried.isRare ? min(tried.fraction, Self.rare) : tried.fraction
   }
+
+  /// The part of the rows whose extents meet a window, where no sample tells.
+  private static let meeting = 0.0002
 
   private func isUnknownSwitch(_ clause: WhenClause) -> Bool {
     !clause.condition.readsColumns && !clause.result.readsColumns && values.isSetLater(clause.condition)

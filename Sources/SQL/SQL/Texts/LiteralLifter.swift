@@ -149,7 +149,8 @@ struct LiteralLifter {
       literals.append(literal)
       types.append(constant.ownType)
       return .parameter(literals.count, at: at)
-    case .cast(let operand, let type, let at) where type.modifiers.isEmpty: return .cast(value(operand), type, at: at)
+    case .cast(let operand, let type, let at) where type.modifiers.isEmpty && type.word == nil:
+      return .cast(value(operand), type, at: at)
     case .operation(let name, let operands, let at): return .operation(name, operands.map { value($0) }, at: at)
     case .array(let elements, let at): return .array(elements.map { value($0) }, at: at)
     case .coalesce(let operands, let at): return .coalesce(operands.map { value($0) }, at: at)

@@ -12,7 +12,9 @@ package struct JSONRecords {
     private static func written(_ type: SQLType) -> TypeNameSyntax {
       var name = TypeNameSyntax(type)
       switch type.modifier {
-      case .length(let count): name.modifiers = [Int(count)]
+      case .length(let count):
+        name.word = type.shapeModifier?.word
+        name.modifiers = [Int(type.shapeModifier?.srid ?? count)]
       case .precisionScale(let digits, let scale): name.modifiers = [Int(digits), Int(scale)]
       // That of an interval stands behind its fields, too.
       case .fraction(let digits) where type.kind != .interval: name.modifiers = [Int(digits)]

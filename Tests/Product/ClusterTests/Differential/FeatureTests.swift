@@ -54,7 +54,8 @@ extension ClusterTests {
     }
 
     @Test(
-      "get PostgreSQL's answers where they concern a whole database", arguments: ["large_objects", "event_triggers"])
+      "get PostgreSQL's answers where they concern a whole database",
+      arguments: ["large_objects", "event_triggers", "maps"])
     func database(_ name: String) throws {
       let servers = try Comparison()
       try servers.prepare(["CREATE DATABASE \(name)"])
