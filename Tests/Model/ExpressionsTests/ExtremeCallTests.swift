@@ -11,6 +11,12 @@ struct ExtremeCallTests {
   /// What one call may take; most take no time at all.
   private static let longest = Duration.seconds(8)
 
+  /// PostgreSQL has no other code for a wrong weight, and PostGIS none for what it cannot read.
+  private static let uncoded = [
+    "unrecognized weight", "parse error - invalid geometry", "WKB structure", "Invalid endian flag", "invalid GeoJSON",
+    "Invalid hex", "Invalid character", "a matrix and a pattern",
+  ]
+
   @Test("Every function answers or refuses, soon, with a value of its type", arguments: Seed.numbers(1))
   func functions(seed: UInt64) {
     var values = ExtremeValues(seed: seed)
@@ -73,8 +79,7 @@ struct ExtremeCallTests {
     let result = outcome(body)
     let taken = Self.cpuTime - start
     #expect(taken < Self.longest, "\(what) took \(taken): \("\(over)".prefix(300))")
-    // PostgreSQL has no other code for a wrong weight.
-    let isInternal = result.hasPrefix("!! XX000") && !result.hasPrefix("!! XX000 unrecognized weight")
+    let isInternal = result.hasPrefix("!! XX000") && !Self.uncoded.contains { result.hasPrefix("!! XX000 " + $0) }
     #expect(!isInternal, "\(what): \(result.prefix(200)) for \("\(over)".prefix(300))")
   }
 }

@@ -130,7 +130,8 @@ private struct ClientAnswer: Equatable, CustomStringConvertible {
       columns = result.columns.map { "\($0.name):\($0.type < 16_384 ? String($0.type) : "own")" }
       rows += result.rows.filter { !$0.contains(where: Self.isOfOneServer) && $0.first != "apus" }
         .map { $0.map { $0.map(mask.of) ?? "∅" }.joined(separator: "|") }
-      rows.sort()
+      // From 15.20 on, PostgreSQL keeps an option of its own for each column.
+      rows = rows.map { $0.replacing("|pg_attver=ID|", with: "|∅|") }.sorted()
       end = result.commandTag.hasPrefix("SELECT ") ? "SELECT" : result.commandTag
     } catch {
       guard let state = error.sqlState, connection.isUsable else { throw error }

@@ -94,6 +94,8 @@ btree_gin|f
 btree_gist|f
 citext|f
 citus|f
+cube|f
+earthdistance|f
 fuzzystrmatch|f
 hstore|f
 ltree|f
@@ -105,9 +107,10 @@ pg_trgm|f
 pgcrypto|f
 pgstattuple|f
 plpgsql|t
+postgis|f
 tsm_system_rows|f
 unaccent|f
 uuid-ossp|f
 vector|f
-SELECT 21
+SELECT 24
 

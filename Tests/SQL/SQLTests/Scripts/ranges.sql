@@ -260,4 +260,5 @@ POSITION: 63
 CREATE TABLE booked (at tsmultirange PRIMARY KEY)
 ----
 ERROR: 0A000: a key of a multirange type is not supported
+POSITION: 38
 
