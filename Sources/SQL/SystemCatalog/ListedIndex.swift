@@ -100,7 +100,10 @@ package struct ListedIndex {
         text += " " + named.name + (usage.options.isEmpty ? "" : " " + shown(usage.options))
       }
       text += place < hashedCount ? " HASH" : key.order
-      if withOperators, let name = usage?.exclusionOperator { text += " WITH " + name }
+      if withOperators, let name = usage?.exclusionOperator {
+        let resolved = try? FunctionCatalog.resolveOperator(name, left: key.expression.type, right: key.expression.type)
+        text += " WITH " + Deparser.marked(name, of: resolved?.function)
+      }
       return text
     }
     var text = "USING \(method?.name ?? .btree) (\(keys.joined(separator: ", ")))"

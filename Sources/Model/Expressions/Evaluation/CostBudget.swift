@@ -85,6 +85,14 @@ extension Expression {
     if case .constant(let value, _) = self { value.heapSizeEstimate <= 256 } else { false }
   }
 
+  /// Whether it is a shape that can only be a point.
+  fileprivate var isPoint: Bool {
+    guard case .call(let id, let arguments, _) = self, let name = FunctionCatalog.function(id)?.name else {
+      return type.shapeModifier?.kind == 1
+    }
+    return name == "st_point" || name == "st_makepoint" || name == "st_setsrid" && arguments.first?.isPoint == true
+  }
+
   /// Whether its type bounds its digits, or the budget was charged for them.
   fileprivate var hasFewDigits: Bool {
     if case .cast(let operand, _, _) = self, operand.type.kind.hasFixedSize { return true }
@@ -134,6 +142,7 @@ extension BuiltinFunction {
 
   fileprivate func cost(of arguments: [Expression]) -> Int? {
     if let cost { return cost }
+    if Self.distanceNames.contains(name), arguments.contains(where: \.isPoint) { return CostBudget.linearTime }
     // A product takes the digits of one factor times those of the other, and a search the parts of one operand times those of the other.
     let isLinear =
       name == "numeric_mul"
@@ -141,6 +150,11 @@ extension BuiltinFunction {
       : arguments.contains(where: \.isSmallConstant) && Self.searchNames.contains(name)
     return isLinear ? CostBudget.linearTime : nil
   }
+
+  /// These take linear time where one shape is a point.
+  private static let distanceNames: Set<String> = [
+    "geometry_distance_centroid", "geography_distance_knn", "st_distance", "st_dwithin",
+  ]
 
   /// `@>`, `&&`, `?` and `@@`, which test the rows that an inverted index finds.
   package static let searchNames: Set<String> = [

@@ -70,6 +70,12 @@ package struct ExtentTerms {
     Extent(stored: term.suffix(term.count > 1 ? 8 * Int(term[1]) : 0))
   }
 
+  /// Whether the extent in a stored term meets a window.
+  package static func term(_ term: Datum, meets window: Extent) -> Bool {
+    guard case .bytes(let bytes) = term else { return true }
+    return bytes.withUnsafeBufferPointer(extent).gap(to: window) == 0
+  }
+
   private func place(_ point: SIMD3<Double>) -> Place {
     let middle = Double(1 << (Self.bits - 1))
     var place = Place.zero

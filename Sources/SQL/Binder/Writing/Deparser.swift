@@ -131,7 +131,7 @@ package struct Deparser {
   }
 
   /// The operator of an extension has a comment before it, by which `CatalogNames` finds the schema that a dump has to name.
-  static func marked(_ name: String, of function: FunctionID?) -> String {
+  package static func marked(_ name: String, of function: FunctionID?) -> String {
     guard let function, Extension.owning(function.rawValue) != nil else { return name }
     return "/*#\(function.rawValue)*/\(name)"
   }

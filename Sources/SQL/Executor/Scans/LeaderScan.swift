@@ -39,6 +39,8 @@ final class LeaderScan: Operator {
     fileprivate let projection: Projection
     /// Where the entries of an inverted index may prove a part of the filter: the projection without that part.
     fileprivate let proven: (proof: TermProof, projection: Projection)?
+    /// Whether it searches extents. An execution then computes its window once, and not for each row.
+    fileprivate let hasWindow: Bool
     fileprivate let grouping: GroupOperator.Compiled?
     /// Whether it gathers the keys of all rows from index entries before it reads one.
     fileprivate let isGathered: Bool
@@ -59,7 +61,8 @@ final class LeaderScan: Operator {
           terms = RareTerms(path)
         }
         let key = positions.map { Expression.column($0, relation.columns[$0].type) }
-        let columns = try ReadColumns(of: relation, in: table, by: key + [filter])
+        let term: Expression? = way.searchesExtents ? .column(relation.termPosition, .bytea) : nil
+        let columns = try ReadColumns(of: relation, in: table, by: key + [filter, term])
         return Search(
           relation, keys, columns, toRow: Projection(key, where: filter), terms: terms)
       }
@@ -80,6 +83,7 @@ final class LeaderScan: Operator {
       } else {
         proven = nil
       }
+      hasWindow = if case .index(let path) = scan.access { RowChoice.index(path).searchesExtents } else { false }
       isGathered = searches.count > 1 || searches[0].terms != nil
       gate = scan.gate
       isBackward = scan.direction == .backward
@@ -127,6 +131,7 @@ final class LeaderScan: Operator {
       batchRows = max(1, min(remaining, demand.expected ?? .max))
     }
     guard try scan.gate?.isTrue([], context) ?? true else { return }
+    if scan.hasWindow { projection = projection.folded(context) }
     let search = scan.searches[0]
     if search.toRow != nil { row = Row(nulls: scan.columns.width) }
     selection = scan.isGathered ? try gatheredKeys() : try search.selection(context)
@@ -174,8 +179,11 @@ final class LeaderScan: Operator {
     var keys: [[UInt8]] = []
     for search in scan.searches {
       guard let toRow = search.toRow else { continue }
-      for selection in try entries(of: search) {
+      let (selections, window) = try entries(of: search)
+      let term = window.map { _ in search.relation.termPosition }
+      for selection in selections {
         _ = try visit(selection, of: search) { entry, _ throws(SQLError) in
+          if let window, let term, !ExtentTerms.term(entry[term], meets: window) { return true }
           if try toRow.admits(entry, context) {
             keys.append(try scan.relation.documentKey(keyValues: toRow.output(of: entry, context)))
           }
@@ -187,9 +195,9 @@ final class LeaderScan: Operator {
     return .points(keys.indices.compactMap { $0 > 0 && keys[$0] == keys[$0 - 1] ? nil : keys[$0] })
   }
 
-  private func entries(of search: Search) throws(SQLError) -> [KeySelection] {
+  private func entries(of search: Search) throws(SQLError) -> ([KeySelection], window: Extent?) {
     guard let terms = search.terms else {
-      return try search.selection(context).map { [$0] } ?? []
+      return (try search.selection(context).map { [$0] } ?? [], nil)
     }
     let lists = RareTerms.Lists { [self] entries, limit throws(SQLError) in
       var count = 0
@@ -205,7 +213,7 @@ final class LeaderScan: Operator {
     }
     let found = try terms.entries(context, in: lists)
     if found.isExact, let proven = scan.proven, proven.proof.holds(context) { projection = proven.projection }
-    return found.entries
+    return (found.entries, found.window)
   }
 
   /// Hands the rows of some keys to `take`, until that returns false.
@@ -246,5 +254,12 @@ final class LeaderScan: Operator {
       let rest = remaining > 0 ? end.rest(of: ranges, isBackward: scan.isBackward) : []
       return rest.isEmpty ? nil : .ranges(rest)
     }
+  }
+}
+
+extension RowChoice {
+  fileprivate var searchesExtents: Bool {
+    guard case .index(let path) = self else { return false }
+    return path.index.method?.keys.contains { $0.terms == .extent } ?? false
   }
 }

@@ -29,10 +29,10 @@ struct RareTerms: Sendable {
   }
 
   /// Entries of all rows that satisfy the condition.
-  /// - Returns: with these, whether each of their rows surely satisfies the `TermQuery`.
+  /// - Returns: with these, whether each of their rows surely satisfies the `TermQuery`, and what their extents have to meet.
   /// - Throws: 54000 where no terms are rare enough. No client sees it.
   func entries(_ context: EvaluationContext, in lists: Lists) throws(SQLError) -> (
-    entries: [KeySelection], isExact: Bool
+    entries: [KeySelection], isExact: Bool, window: Extent?
   ) {
     var search = search
     search.context = context
@@ -40,8 +40,8 @@ struct RareTerms: Sendable {
     guard let entries = try entries(of: query, behind: path.termPrefixes(context), lists) else {
       throw SQLError(.programLimitExceeded, "the terms are too frequent for a leader")
     }
-    if case .any = query { return (entries, true) }
-    return (entries, false)
+    if case .any(let ranges) = query { return (entries, true, ranges.window) }
+    return (entries, false, nil)
   }
 
   private func entries(of query: TermQuery, behind prefixes: [Row], _ lists: Lists) throws(SQLError) -> [KeySelection]?

@@ -71,10 +71,7 @@ struct TermHeads {
     case .one(let lookup?, let window):
       guard lookup.failure == nil, lookup.rows.count < headCount else { return nil }
       guard let window else { return lookup.rows }
-      return lookup.rows.filter { row in
-        guard case .bytes(let term) = row[termPosition] else { return true }
-        return term.withUnsafeBufferPointer(ExtentTerms.extent).gap(to: window) == 0
-      }
+      return lookup.rows.filter { ExtentTerms.term($0[termPosition], meets: window) }
     case .atLeast(let needed, let parts):
       // A row that satisfies enough parts is in one of any so many of them.
       let count = parts.count - needed + 1

@@ -192,14 +192,17 @@ struct Selectivity {
     case .not(let operand): return tried(condition)?.fraction ?? 1 - part(operand)
     default: break
     }
-    guard let tried = tried(condition) else {
-      return ExtentCondition(condition) == nil ? guess(condition) : Self.meeting
+    if ExtentCondition(condition) != nil {
+      // The sample tells only of large windows, and to try it for each execution would take longer than most searches.
+      let tried = condition.containsParameter ? nil : tried(condition)
+      return tried.flatMap { $0.isRare ? nil : $0.fraction } ?? Self.meeting
     }
+    guard let tried = tried(condition) else { return guess(condition) }
     return tried.isRare ? min(tried.fraction, Self.rare) : tried.fraction
   }
 
   /// The part of the rows whose extents meet a window, where no sample tells.
-  private static let meeting = 0.0002
+  private static let meeting = 0.0001
 
   private func isUnknownSwitch(_ clause: WhenClause) -> Bool {
     !clause.condition.readsColumns && !clause.result.readsColumns && values.isSetLater(clause.condition)

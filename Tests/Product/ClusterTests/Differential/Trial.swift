@@ -52,7 +52,7 @@ struct Trial {
         let result = try connection.execute(text, number == 0 ? query.parameters.map { Optional($0) } : [])
         // Each server numbers the types of its users by itself.
         // The types of users and of extensions have other OIDs in each server.
-        lines.append(result.columns.map { "\($0.name):\(min($0.type, 15_500))" }.joined(separator: "|"))
+        lines.append(result.columns.map { "\($0.name):\(min($0.type, 14_000))" }.joined(separator: "|"))
         let rows = result.rows.map { $0.map { $0 ?? "NULL" }.joined(separator: "|") }
         lines += (query.isOrdered ? rows : rows.sorted()) + [result.commandTag]
       }

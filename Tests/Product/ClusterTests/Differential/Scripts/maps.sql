@@ -64,6 +64,12 @@ SELECT st_geomfromtext('POINT(1)') -- fails
 SELECT 'POLYGON((0 0,1 0,1 1,0 1))'::geometry -- fails
 SELECT '0101000000'::geometry -- fails
 SELECT count(DISTINCT at), count(*) FILTER (WHERE at IN ('SRID=4326;POINT(1 2)', 'POINT(2 1)')) FROM places
+CREATE TABLE fields (g geometry, CONSTRAINT apart EXCLUDE USING gist (g WITH &&))
+INSERT INTO fields VALUES ('POINT(1 1)'), ('LINESTRING(0 0,2 2)') -- fails
+BEGIN
+SET LOCAL search_path = ''
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'apart'
+ROLLBACK
 CREATE TABLE roads (k int)
 SELECT replace(addgeometrycolumn('roads', 'way', 4326, 'LINESTRING', 3), current_schema, '')
 INSERT INTO roads VALUES (1, 'LINESTRING(0 0 1,1 1 2)')
