@@ -34,7 +34,7 @@ extension Section {
     for (name, sign) in [("cw", 1.0), ("ccw", -1.0)] {
       function("st_ispolygon\(name)(geometry) bool") { call in
         try call.geometry().shape.leaves.filter { $0.kind == .polygon }.allSatisfy { polygon in
-          polygon.paths.enumerated().allSatisfy { (($1.signedArea > 0) == (sign > 0)) == ($0 == 0) }
+          polygon.paths.enumerated().allSatisfy { ($1.signedArea * sign > 0) == ($0 == 0) }
         }
       }
     }

@@ -251,7 +251,11 @@ extension Shape {
         let near = kept.reversed().prefix { one.element.x - $0.element.x <= tolerance }
         if !near.contains(where: { $0.element.distance(to: one.element) <= tolerance }) { kept.append(one) }
       }
-      return Shape(kind, parts: kept.sorted { $0.offset < $1.offset }.map { Shape(point: $0.element) })
+      // As in PostGIS, the last points take the places of those that go.
+      kept.sort { $0.offset < $1.offset }
+      let staying = Dictionary(uniqueKeysWithValues: kept.map { ($0.offset, $0.element) })
+      let points = (0..<kept.count).map { staying[$0] ?? kept.removeLast().element }
+      return Shape(kind, parts: points.map(Shape.init(point:)))
     default: return Shape(kind, parts: try parts.map { try $0.withoutRepeats(within: tolerance, call) })
     }
   }

@@ -54,11 +54,12 @@ extension Section {
       guard let point = try call.vertex(1), !path.isEmpty else {
         throw SQLError.spatial("the line and the point must not be empty")
       }
-      var best = (distance: Double.infinity, along: 0.0)
+      var best = (square: Double.infinity, along: 0.0)
       var walked = 0.0
       for (a, b) in path.segments {
         let foot = Plane.nearest(to: point, between: a, b)
-        if foot.distance(to: point) < best.distance { best = (foot.distance(to: point), walked + a.distance(to: foot)) }
+        let square = Plane.squareOfDistance(from: point, between: a, b)
+        if square < best.square { best = (square, walked + a.distance(to: foot)) }
         walked += a.distance(to: b)
       }
       return walked == 0 ? 0 : best.along / walked

@@ -124,6 +124,15 @@ struct Plane {
     return along > 0 ? min(along, 1) : 0
   }
 
+  /// Of a point from a segment. It is equal for equally near segments wherever their products are exact.
+  static func squareOfDistance(from point: Vertex, between a: Vertex, _ b: Vertex) -> Double {
+    func square(_ p: Vertex, _ q: Vertex) -> Double { (p.x - q.x) * (p.x - q.x) + (p.y - q.y) * (p.y - q.y) }
+    let along = fraction(nearest: point, between: a, b)
+    if along == 0 || along == 1 { return square(point, along == 0 ? a : b) }
+    let side = (point.x - a.x) * (b.y - a.y) - (point.y - a.y) * (b.x - a.x)
+    return side * side / square(a, b)
+  }
+
   static func nearest(to point: Vertex, between a: Vertex, _ b: Vertex) -> Vertex {
     let along = fraction(nearest: point, between: a, b)
     if along == 0 || along == 1 { return along == 0 ? a : b }
