@@ -245,17 +245,13 @@ extension Shape {
     case .point: return self
     case .line, .polygon: return mapPaths { $0.withoutRepeats(within: tolerance, toAtLeast: kind == .line ? 2 : 4) }
     case .multiPoint:
-      var kept: [(offset: Int, element: Vertex)] = []
-      for one in vertices.enumerated().sorted(by: { ($0.element.x, $0.element.y) < ($1.element.x, $1.element.y) }) {
+      var kept: [Vertex] = []
+      for one in vertices.sorted(by: { $0.y < $1.y }) {
         try call.checkCancellation()
-        let near = kept.reversed().prefix { one.element.x - $0.element.x <= tolerance }
-        if !near.contains(where: { $0.element.distance(to: one.element) <= tolerance }) { kept.append(one) }
+        let near = kept.reversed().prefix { one.y - $0.y <= tolerance }
+        if !near.contains(where: { $0.distance(to: one) <= tolerance }) { kept.append(one) }
       }
-      // As in PostGIS, the last points take the places of those that go.
-      kept.sort { $0.offset < $1.offset }
-      let staying = Dictionary(uniqueKeysWithValues: kept.map { ($0.offset, $0.element) })
-      let points = (0..<kept.count).map { staying[$0] ?? kept.removeLast().element }
-      return Shape(kind, parts: points.map(Shape.init(point:)))
+      return kept.count == parts.count ? self : Shape(kind, parts: kept.sorted { $0.x < $1.x }.map(Shape.init(point:)))
     default: return Shape(kind, parts: try parts.map { try $0.withoutRepeats(within: tolerance, call) })
     }
   }

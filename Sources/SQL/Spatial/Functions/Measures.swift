@@ -65,7 +65,10 @@ extension Section {
       return walked == 0 ? 0 : best.along / walked
     }
     part("st_lineinterpolatepoint(geometry, float)") { _, call in
-      Shape(.point, paths: [Array(try call.line().shape.vertices.piece(from: call.fraction(1), to: 1).prefix(1))])
+      let path = try call.line().shape.vertices
+      let fraction = try call.fraction(1)
+      let rest = fraction == 0 ? path : fraction == 1 ? Array(path.suffix(1)) : path.piece(from: fraction, to: 1)
+      return Shape(.point, paths: [Array(rest.prefix(1))])
     }
     part("st_linesubstring(geometry, float, float)") { shape, call in
       guard shape.kind != .multiLine else {

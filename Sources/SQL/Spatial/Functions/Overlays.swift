@@ -47,7 +47,7 @@ extension Section {
       }
     }
     function("st_buildarea(geometry) geometry") { call in
-      let area = try call.derived(ifEmpty: .polygon) { GEOSBuildArea_r($0, $1) }
+      let area = try call.derived(from: call.geometry().withoutM, ifEmpty: .polygon) { GEOSBuildArea_r($0, $1) }
       return try area.isEmpty && !call.geometry().isEmpty ? nil : area
     }
     function("st_concavehull(geometry, param_pctconvex float, param_allow_holes bool=false) geometry") { call in
