@@ -66,6 +66,9 @@ struct PrettyBrackets {
     }
   }
 
+  /// Whether the whole text is one call whose key words stand in brackets.
+  var isKeywordCall: Bool { ends[0] == words.count - 1 && content(of: 0) == .keywordCall }
+
   private func word(_ index: Int) -> String { words.indices.contains(index) ? words[index] : "" }
 
   private func word(behind first: Int) -> String { ends[first].map { word($0 + 1) } ?? "" }

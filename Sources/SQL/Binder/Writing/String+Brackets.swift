@@ -53,6 +53,7 @@ extension String {
   /// An expression as the key of an index: in brackets, unless it is a column or a call.
   package var asIndexKey: String {
     let tokens = Lexer.tokens(of: Array(utf8))
+    if PrettyBrackets(Array(utf8), tokens).isKeywordCall { return self }
     return tokens.operandEnd(0) == tokens.count && tokens[0].kind != .number ? self : "(\(self))"
   }
 }
