@@ -13,7 +13,8 @@ DROP EXTENSION citext CASCADE
 SELECT 1 <-> 2 -- fails
 CREATE EXTENSION btree_gist
 CREATE EXTENSION pg_trgm
-SELECT 1::int2 <-> 5::int2, 7 <-> -2, 1 <-> 5000000000, 1.5::float4 <-> 4::float4, 1.5 <-> 4, 'NaN'::float8 <-> 1, 3::money <-> 5::money, 1::oid <-> 4000000000::oid, int4_dist(1, NULL)
+-- Without NaN, whose distance PostgreSQL 15.20 has made infinite.
+SELECT 1::int2 <-> 5::int2, 7 <-> -2, 1 <-> 5000000000, 1.5::float4 <-> 4::float4, 1.5 <-> 4, 3::money <-> 5::money, 1::oid <-> 4000000000::oid, int4_dist(1, NULL)
 SELECT date '2020-01-01' <-> '2021-01-01', time '10:00' <-> '08:30', timestamp '2020-01-01' <-> '2020-03-01 12:00', timestamptz '2020-03-01' <-> '2020-01-01', interval '1 day' <-> '1 month', interval '1 month' <-> '30 days'
 SELECT 'swift' <-> 'shift', point(0, 0) <-> '(3,4)'
 SELECT 2147483647 <-> -1 -- fails
