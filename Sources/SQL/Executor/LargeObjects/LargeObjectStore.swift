@@ -46,7 +46,11 @@ package struct LargeObjectStore {
   private func rows(at keyValues: [Row], of table: TableDescriptor) async throws(SQLError) -> [Row] {
     if keyValues.isEmpty { return [] }
     let points = try keyValues.map { values throws(SQLError) in try table.documentKey(keyValues: values) }
-    var read = Self.read(.points(points.sortedOnce), of: table)
+    return try await rows(.points(points.sortedOnce), of: table)
+  }
+
+  private func rows(_ selection: KeySelection, of table: TableDescriptor) async throws(SQLError) -> [Row] {
+    var read = Self.read(selection, of: table)
     read.ownWritesThrough = mark
     return try await data.read(read, locking: nil, deadline: deadline).all()
   }
@@ -146,9 +150,22 @@ package struct LargeObjectStore {
 
   // MARK: Bytes
 
-  private func chunks(_ numbers: [Int64], of object: LargeObject) async throws(SQLError) -> [Int64: [UInt8]] {
+  private func keys(of object: LargeObject, from first: Int64, before end: Int64) throws(SQLError) -> KeyRange {
+    let chunks = try table(.chunks)
+    return KeyRange(
+      lower: try chunks.documentKey(keyValues: [.oid(object.id), .int4(Int32(first))]),
+      upper: try chunks.documentKey(keyValues: [.oid(object.id), .int4(Int32(clamping: end))]))
+  }
+
+  /// It reads ranges of keys: a read by key would copy each chunk into the row cache, in the place of rows that are in use.
+  /// - Parameter runs: in order.
+  private func chunks(_ runs: [ClosedRange<Int64>], of object: LargeObject) async throws(SQLError) -> [Int64: [UInt8]] {
+    if runs.isEmpty { return [:] }
+    let ranges = try runs.map { run throws(SQLError) in
+      try keys(of: object, from: run.lowerBound, before: run.upperBound + 1)
+    }
     var found: [Int64: [UInt8]] = [:]
-    for row in try await rows(at: numbers.map { [.oid(object.id), .int4(Int32($0))] }, of: try table(.chunks)) {
+    for row in try await rows(.ranges(ranges.merged), of: try table(.chunks)) {
       guard case .int4(let number) = row[1], case .bytes(let bytes) = row[2], bytes.count <= Self.chunkBytes else {
         throw LargeObjectTable.chunks.damage
       }
@@ -166,8 +183,8 @@ package struct LargeObjectStore {
     var position = range.lowerBound
     while position < range.upperBound {
       let end = Self.endOfRequest(from: position, upTo: range.upperBound)
-      let numbers = Array(position / Self.chunkBytes...(end - 1) / Self.chunkBytes)
-      let found = try await chunks(numbers, of: object)
+      let numbers = position / Self.chunkBytes...(end - 1) / Self.chunkBytes
+      let found = try await chunks([numbers], of: object)
       for number in numbers {
         let start = number * Self.chunkBytes
         let wanted = Int(position - start)..<Int(min(end - start, Self.chunkBytes))
@@ -195,7 +212,7 @@ package struct LargeObjectStore {
     let lead = offset % Self.chunkBytes
     if lead > 0, offset - lead < object.size { partial.append(offset / Self.chunkBytes) }
     if end % Self.chunkBytes > 0, end < object.size { partial.append(end / Self.chunkBytes) }
-    let old = try await chunks(partial, of: object)
+    let old = try await chunks(partial.map { $0...$0 }, of: object)
     var position = offset
     while position < end {
       let last = Self.endOfRequest(from: position, upTo: end)
@@ -229,7 +246,7 @@ package struct LargeObjectStore {
     if size < object.size {
       let number = size / Self.chunkBytes
       let kept = Int(size % Self.chunkBytes)
-      if kept > 0, let chunk = try await chunks([number], of: object)[number], chunk.count > kept {
+      if kept > 0, let chunk = try await chunks([number...number], of: object)[number], chunk.count > kept {
         var batch = WriteBatch()
         batch.put([[.oid(object.id), .int4(Int32(number)), .bytes(Array(chunk[..<kept]))]], into: try table(.chunks))
         try await keys.write(batch)
@@ -243,9 +260,7 @@ package struct LargeObjectStore {
 
   private func removeChunks(of object: LargeObject, from number: Int64) async throws(SQLError) {
     let chunks = try table(.chunks)
-    let range = KeyRange(
-      lower: try chunks.documentKey(keyValues: [.oid(object.id), .int4(Int32(number))]),
-      upper: try chunks.documentKey(keyValues: [.oid(object.id), .int4(.max)]))
+    let range = try keys(of: object, from: number, before: .max)
     let removal = TableMutation(
       table: chunks.id, schemaVersion: chunks.version, mutation: .delete(.ranges([range]), filter: nil), returning: nil)
     _ = try await data.mutateAlone(removal, deadline: deadline)
