@@ -30,6 +30,7 @@ struct NearestShapes {
   /// More than the rounding of a distance.
   private static let margin = 1 + 1e-9
   private static let roundsMax = 24
+  private static let entriesMax = 100_000
 
   /// Nil for another kind of index, and for a target without an extent.
   init?(_ search: NearestScan, _ executor: Executor) {
@@ -52,7 +53,7 @@ struct NearestShapes {
   /// - Parameter restricted: the query over the proposed rows.
   func first(_ needed: Int, through restricted: Opener, _ run: Run) async throws(SQLError) -> [Row]? {
     guard needed > 0 else { return [] }
-    let budget = Int(min(100_000, max(4_096, search.rowCount / 8)))
+    let budget = Int(min(Double(Self.entriesMax), max(4_096, search.rowCount / 8)))
     guard needed < budget / 4, let selection = try executor.selection(of: search.keys, in: search.table) else {
       return nil
     }
@@ -94,14 +95,20 @@ struct NearestShapes {
   private func start(for count: Int) async throws(SQLError) -> (Double, [Candidate]) {
     let limit = 64 + 16 * count
     let beside = try await read(key.ranges(following: target), where: nil, limit: 2 * count)
-    var radius = beside.count < count ? .infinity : beside[count - 1].gap * 1.01
+    // These lie on one side of the target, so the circle through the middle one of them holds about twice as many.
+    var radius = beside.count < count ? .infinity : beside[count / 2].gap * 1.01
     for _ in 0..<Self.roundsMax {
       let found = try await candidates(within: radius, limit: limit)
+      if found.count < count - 1, radius > 0, radius < .infinity {
+        // A query over too few rows would be in vain.
+        radius *= min(3, (Double(2 * count) / Double(max(1, found.count))).squareRoot())
+        return (radius, try await candidates(within: radius, limit: Self.entriesMax + 1))
+      }
       if found.count < limit { return (radius, found) }
       if found[count - 1].gap == 0 { break }
       radius = min(found[count - 1].gap * 1.01, radius / 4)
     }
-    return (0, try await candidates(within: 0, limit: 100_001))
+    return (0, try await candidates(within: 0, limit: Self.entriesMax + 1))
   }
 
   private func candidates(within radius: Double, limit: Int) async throws(SQLError) -> [Candidate] {

@@ -21,6 +21,8 @@ final class TermList {
 
   /// The first read takes so many entries, for which a tablet needs no thread.
   static let headCount = 32
+  /// A window is mostly the only list of its search, and a second read would test its entries again.
+  private static let windowHeadCount = 256
   private static let termsPerRow = 8
   private static let pointsPerRead = 4_096
   /// On the session's loop so many entries count as one row, as the gateway only hashes them.
@@ -35,9 +37,10 @@ final class TermList {
   func owners(limit: Int) async throws(SQLError) -> [Batch]? {
     guard let entries else { return [] }
     if exceeded == 0 {
-      let head = try await rows(entries, limit: Self.headCount + 1)
-      if head.count <= Self.headCount { return [batch(of: head)] }
-      (exceeded, reach) = (Self.headCount, try key(of: [], for: head[Self.headCount]))
+      let count = ranges.window == nil ? Self.headCount : Self.windowHeadCount
+      let head = try await rows(entries, limit: count + 1)
+      if head.count <= count { return [batch(of: head)] }
+      (exceeded, reach) = (count, try key(of: [], for: head[count]))
     }
     guard limit > exceeded else { return nil }
     var read = read(entries, limit: limit + 1)

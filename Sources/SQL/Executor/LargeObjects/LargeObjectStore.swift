@@ -158,7 +158,6 @@ package struct LargeObjectStore {
   }
 
   /// It reads ranges of keys: a read by key would copy each chunk into the row cache, in the place of rows that are in use.
-  /// - Parameter runs: in order.
   private func chunks(_ runs: [ClosedRange<Int64>], of object: LargeObject) async throws(SQLError) -> [Int64: [UInt8]] {
     if runs.isEmpty { return [:] }
     let ranges = try runs.map { run throws(SQLError) in
