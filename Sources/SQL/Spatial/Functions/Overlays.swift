@@ -81,9 +81,6 @@ extension Section {
       try $0.derived(from: $0.geometry().withoutM) { GEOSNormalize_r($0, $1) == 0 ? GEOSGeom_clone_r($0, $1) : nil }
     }
     function("st_makevalid(geometry) geometry", Self.valid)
-    function("st_makevalid(geometry, params text) geometry") { _ in
-      throw SQLError(.featureNotSupported, "the parameters of ST_MakeValid are not supported")
-    }
     function("st_minimumboundingcircle(geometry, segs_per_quarter int=48) geometry", Self.circle)
   }
 

@@ -10,6 +10,7 @@ extension FunctionLibrary {
       (14_380..<14_440, { $0.defineMeasures() }), (14_440..<14_490, { $0.defineRelations() }),
       (14_490..<14_570, { $0.defineOverlays() }), (14_570..<14_630, { $0.defineGeography() }),
       (14_630..<14_690, { $0.defineOperators() }), (14_690..<14_730, { $0.defineSystems() }),
+      (14_730..<14_770, { $0.defineRefusals() }),
       (14_810..<14_880, { $0.defineCubes() }), (14_900..<14_910, { $0.defineEarthDistance() }),
       (9_500..<9_502, { $0.defineHelpers() }),
     ]
@@ -99,6 +100,24 @@ struct Section {
       infix(
         name, "\(type)_\(word)(\(type), \(type)) bool", commutator: 4 - 2 * place, negator: [3, 3, nil, -3, -3][place],
         nil)
+    }
+  }
+
+  /// The forms that PostGIS has of functions that Apus has in other forms. A call of one is refused, and not called unknown.
+  fileprivate mutating func defineRefusals() {
+    let forms = [
+      "st_expand(box3d, float, float, float) box3d", "st_expand(geometry, float, float, float, float=0) geometry",
+      "st_scale(geometry, geometry) geometry", "st_scale(geometry, geometry, geometry) geometry",
+      "st_snaptogrid(geometry, geometry, float, float, float, float) geometry", "st_isvalid(geometry, int) bool",
+      "st_isvalidreason(geometry, int) text", "st_hausdorffdistance(geometry, geometry, float) float",
+      "st_union(geometry, float) geometry", "st_makevalid(geometry, text) geometry",
+      "st_asgml(int, geometry, int, int, text, text) text", "st_asgml(int, geography, int, int, text, text) text",
+      "st_asgml(geography, int, int, text, text='') text", "st_curvetoline(geometry, float, int=0, int=0) geometry",
+    ]
+    for form in forms {
+      function(form) { _ in
+        throw SQLError(.featureNotSupported, "this form of \(form.prefix { $0 != "(" }) is not supported")
+      }
     }
   }
 
