@@ -150,7 +150,7 @@ package struct LargeObjectStore {
 
   // MARK: Bytes
 
-  private func keys(of object: LargeObject, from first: Int64, before end: Int64) throws(SQLError) -> KeyRange {
+  private func chunkKeys(of object: LargeObject, from first: Int64, before end: Int64) throws(SQLError) -> KeyRange {
     let chunks = try table(.chunks)
     return KeyRange(
       lower: try chunks.documentKey(keyValues: [.oid(object.id), .int4(Int32(first))]),
@@ -161,7 +161,7 @@ package struct LargeObjectStore {
   private func chunks(_ runs: [ClosedRange<Int64>], of object: LargeObject) async throws(SQLError) -> [Int64: [UInt8]] {
     if runs.isEmpty { return [:] }
     let ranges = try runs.map { run throws(SQLError) in
-      try keys(of: object, from: run.lowerBound, before: run.upperBound + 1)
+      try chunkKeys(of: object, from: run.lowerBound, before: run.upperBound + 1)
     }
     var found: [Int64: [UInt8]] = [:]
     for row in try await rows(.ranges(ranges.merged), of: try table(.chunks)) {
@@ -259,7 +259,7 @@ package struct LargeObjectStore {
 
   private func removeChunks(of object: LargeObject, from number: Int64) async throws(SQLError) {
     let chunks = try table(.chunks)
-    let range = try keys(of: object, from: number, before: .max)
+    let range = try chunkKeys(of: object, from: number, before: .max)
     let removal = TableMutation(
       table: chunks.id, schemaVersion: chunks.version, mutation: .delete(.ranges([range]), filter: nil), returning: nil)
     _ = try await data.mutateAlone(removal, deadline: deadline)

@@ -61,7 +61,7 @@ final class LeaderScan: Operator {
           terms = RareTerms(path)
         }
         let key = positions.map { Expression.column($0, relation.columns[$0].type) }
-        let term: Expression? = way.searchesExtents ? .column(relation.termPosition, .bytea) : nil
+        let term: Expression? = terms?.hasExtents == true ? .column(relation.termPosition, .bytea) : nil
         let columns = try ReadColumns(of: relation, in: table, by: key + [filter, term])
         return Search(
           relation, keys, columns, toRow: Projection(key, where: filter), terms: terms)
@@ -83,7 +83,7 @@ final class LeaderScan: Operator {
       } else {
         proven = nil
       }
-      hasWindow = if case .index(let path) = scan.access { RowChoice.index(path).searchesExtents } else { false }
+      hasWindow = searches[0].terms?.hasExtents == true
       isGathered = searches.count > 1 || searches[0].terms != nil
       gate = scan.gate
       isBackward = scan.direction == .backward
@@ -180,10 +180,9 @@ final class LeaderScan: Operator {
     for search in scan.searches {
       guard let toRow = search.toRow else { continue }
       let (selections, window) = try entries(of: search)
-      let term = window.map { _ in search.relation.termPosition }
       for selection in selections {
         _ = try visit(selection, of: search) { entry, _ throws(SQLError) in
-          if let window, let term, !ExtentTerms.term(entry[term], meets: window) { return true }
+          if let window, !ExtentTerms.term(entry[search.relation.termPosition], meets: window) { return true }
           if try toRow.admits(entry, context) {
             keys.append(try scan.relation.documentKey(keyValues: toRow.output(of: entry, context)))
           }
@@ -254,12 +253,5 @@ final class LeaderScan: Operator {
       let rest = remaining > 0 ? end.rest(of: ranges, isBackward: scan.isBackward) : []
       return rest.isEmpty ? nil : .ranges(rest)
     }
-  }
-}
-
-extension RowChoice {
-  fileprivate var searchesExtents: Bool {
-    guard case .index(let path) = self else { return false }
-    return path.index.method?.keys.contains { $0.terms == .extent } ?? false
   }
 }

@@ -28,6 +28,8 @@ struct RareTerms: Sendable {
     (self.path, self.condition, search) = (path, condition, TermSearch(in: path.index))
   }
 
+  var hasExtents: Bool { path.index.method?.keys.contains { $0.terms == .extent } ?? false }
+
   /// Entries of all rows that satisfy the condition.
   /// - Returns: with these, whether each of their rows surely satisfies the `TermQuery`, and what their extents have to meet.
   /// - Throws: 54000 where no terms are rare enough. No client sees it.
