@@ -118,3 +118,18 @@ SET client_min_messages = error; DO $$ BEGIN RAISE WARNING 'hidden'; END $$;
 ----
 SET
 DO
+
+CREATE EXTENSION btree_gist; SELECT 'NaN'::float8 <-> 1 AS apart, 'NaN'::float4 <-> 'NaN' AS same
+----
+CREATE EXTENSION
+apart:double precision|same:real
+Infinity|0
+SELECT 1
+
+CREATE TABLE zoned (z timestamptz); CREATE INDEX in_utc ON zoned ((z AT TIME ZONE 'UTC')); SELECT pg_get_indexdef('in_utc'::regclass, 1, false) AS key
+----
+CREATE TABLE
+CREATE INDEX
+key:text
+(z AT TIME ZONE 'UTC'::text)
+SELECT 1
