@@ -65,6 +65,7 @@ let allocator: LinkerSetting = .linkedLibrary("tcmalloc_minimal")
 let nio: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let nioHTTP: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
+let nioWebSocket: Target.Dependency = .product(name: "NIOWebSocket", package: "swift-nio")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
@@ -152,6 +153,7 @@ let modules: [Target] = [
   module("Base/Traces"),
   module("Base/Passwords", ["COpenSSL"]),
   module("Base/Security", ["CLibSSL", "Passwords", "Runtime", nio, logging]),
+  module("Base/Tokens", ["CCurl", "CLibSSL", "Passwords", "Runtime", "Security", "Values"], settings: compact),
 
   // Model: expressions, and the descriptions of tables and placement that all layers share.
   module("Model/PlacementRules", ["Keys", "Values"], settings: compact),
@@ -304,13 +306,23 @@ let modules: [Target] = [
     ["Keys", "Node", "Runtime", "SQL", "Scheduling", "Schema", "SessionState", "Transactions", "Upkeep", "Values"],
     settings: cold),
 
-  // Fronts: the PostgreSQL and Redis protocols, and their clients.
+  // Fronts: the PostgreSQL and Redis protocols with their clients, and the API over HTTP.
   module(
     "Fronts/PostgresWire",
     [
       "Encodings", "Mutants", "Operations", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionState",
-      "Values", nio, nioPosix, logging,
+      "Tokens", "Values", nio, nioPosix, logging,
     ]),
+  module(
+    "Fronts/RestQueries", ["Binder", "Expressions", "Keys", "Schema", "SessionState", "SystemCatalog", "Values"],
+    settings: compact),
+  module(
+    "Fronts/WebAPI",
+    [
+      "Binder", "Changes", "Executor", "Expressions", "Keys", "Node", "Operations", "PostgresWire", "RestQueries",
+      "Runtime", "SQL", "Schema", "Security", "SessionState", "Tokens", "Transactions", "Values", nio,
+      nioHTTP, nioWebSocket, deque,
+    ], settings: compact),
   module("Fronts/RedisFiles", settings: compact),
   module(
     "Fronts/RedisWire",
@@ -344,8 +356,9 @@ let modules: [Target] = [
       "Upkeep", "Encryption", "Executor",
       "Histograms", "Keys", "Mutants", "Node", "Operations", "Passwords", "PlacementRules", "PostgresWire", "RedisWire",
       "Runtime", "SQL", "Scheduling", "Schema", "Security", "SessionState", "Standby", "Storage", "Subscriptions",
-      "Tablet",
-      "TraceExport", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging,
+      "Tablet", "Tokens",
+      "TraceExport", "Traces", "Transactions", "Transport", "Values", "WebAPI", "WriteAheadLog", nio, nioPosix, nioHTTP,
+      logging,
       yams,
     ], settings: cold),
   module(
@@ -374,7 +387,7 @@ let modules: [Target] = [
     dependencies: [
       "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations", "Operator",
       "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell", "Schema", "Security", "Server",
-      "Simulation", "Standby", "Subscriptions", "UserScripts",
+      "Simulation", "Standby", "Subscriptions", "Tokens", "UserScripts", "Values",
       "CCommit", logging, argumentParser,
     ],
     swiftSettings: cold,
@@ -390,6 +403,7 @@ let suites: [Target] = [
   suite("Base/SchedulingTests", ["Runtime", "Scheduling"]),
   suite("Base/TracesTests", ["Traces"]),
   suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
+  suite("Base/TokensTests", ["Runtime", "Security", "TestSupport", "Tokens", "Values"]),
   suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
   suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Functions", "TestSupport", "Values"]),
   suite(
@@ -439,6 +453,7 @@ let suites: [Target] = [
   suite(
     "Fronts/PostgresWireTests",
     ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),
+  suite("Fronts/RestQueriesTests", ["Keys", "RestQueries", "Schema", "SessionState", "TestSupport", "Values"]),
   suite("Fronts/RedisFilesTests", ["RedisFiles", "TestSupport"], exclude: ["Samples"]),
   suite("Fronts/RedisWireTests", ["CLua", "RedisWire", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),

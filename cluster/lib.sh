@@ -144,6 +144,7 @@ sql_port_of() { echo $((sql_port + $1 - 1)); }
 kv_port_of() { echo $((sql_port + 1000 + $1 - 1)); }
 rpc_port_of() { echo $((sql_port + 2000 + $1 - 1)); }
 http_port_of() { echo $((sql_port + 3000 + $1 - 1)); }
+api_port_of() { echo $((sql_port + 4000 + $1 - 1)); }
 
 # The process id of a node if it runs, else nothing. A pid file of a dead process counts for nothing, nor does one whose
 # number another program has now.
@@ -174,6 +175,10 @@ start_node() { # number
   local APUS_KV_PORT=0
   [ -z "${redis:-}" ] || APUS_KV_PORT=$(kv_port_of "$number")
   export APUS_KV_PORT
+  if [ -f "$dir/jwt.secret" ]; then
+    local -x APUS_API_PORT APUS_JWT_KEYS=${APUS_JWT_KEYS:-$dir/jwt.secret}
+    APUS_API_PORT=$(api_port_of "$number")
+  fi
   # A session of its own: the nodes outlive the terminal.
   setsid "$(apus_binary)" start --config "$home/apus.yaml" >>"$home/apus.log" 2>&1 </dev/null &
   pid=$!

@@ -12,6 +12,12 @@ sql_port: 5433
 kv_host: ""                    # for Redis clients, if not sql_host
 kv_port: 0                     # 0: no such port
 kv_sentinel_port: 0            # for clients that want a Redis Sentinel to have a port of its own; 0: no such port
+api_host: ""                   # for the API over HTTP, if not sql_host
+api_port: 0                    # 0: no such port
+api_database: apus             # of its REST requests and live changes
+api_schemas: public            # that REST requests may name; the first is the default
+api_origins: ""                # whose pages may use the API, as https://app.example; * for all
+api_requests_per_second: 2000  # from one address
 rpc_host: 127.0.0.1            # for other nodes
 rpc_port: 7433
 http_host: 127.0.0.1           # for /livez, /readyz, /metrics and /status
@@ -28,6 +34,11 @@ join_token: ""                 # for joining a secure cluster: what apus cert to
 certificates: ""               # the directory with ca.crt, node.crt and node.key; it makes the node secure
 host_rules: ""                 # a file in the form of pg_hba.conf; without one: TLS, and a password or a certificate
 admin_password_file: ""        # a file whose first line is the password of the superuser apus
+jwt_keys: ""                   # files and HTTPS addresses with the keys of tokens: a key set, a public key, or a shared secret
+jwt_ca_file: ""                # the authorities of those addresses' certificates, in place of the system's
+jwt_issuer: ""                 # what a token's iss has to be; public keys need it
+jwt_audience: ""               # what a token's aud has to be; public keys need it
+jwt_role_claim: role           # the claim that names a token's role
 encryption_key: ""             # encrypts the node's files: the file of a key, or exec:COMMAND that prints it; none decrypts them
 previous_encryption_key: ""    # the key that the files have until encryption_key takes its place
 rpc_tls: required              # or optional, while a running cluster is made secure node by node

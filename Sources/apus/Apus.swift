@@ -15,7 +15,7 @@ struct Apus: AsyncParsableCommand {
       TransactionsCommand.self, WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
       StandbyCommands.self, TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self,
-      CertCommand.self, EncryptionCommand.self, OperatorCommand.self,
+      CertCommand.self, APICommand.self, EncryptionCommand.self, OperatorCommand.self,
       BackupCommand.self, RestoreCommand.self, BranchCommand.self, RecoverCommand.self, ChangesCommand.self,
     ])
 

@@ -9,6 +9,7 @@ import Values
 /// (PostgreSQL manual, 55.7 "Message Formats").
 package enum BackendMessage: Sendable {
   case authenticationOk
+  case askPlainPassword
   case saslMechanisms([String])
   case saslChallenge([UInt8])
   case saslOutcome([UInt8])
@@ -49,6 +50,7 @@ extension BackendMessage {
   package func write(into out: inout ByteBuffer, encoding: ClientEncoding = .utf8) {
     switch self {
     case .authenticationOk: out.writeMessage("R") { $0.writeInteger(0 as Int32) }
+    case .askPlainPassword: out.writeMessage("R") { $0.writeInteger(3 as Int32) }
     case .saslMechanisms(let names):
       out.writeMessage("R") { out in
         out.writeInteger(10 as Int32)

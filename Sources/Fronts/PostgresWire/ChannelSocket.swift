@@ -82,7 +82,7 @@ final class ChannelSocket: ClientSocket, @unchecked Sendable {
 }
 
 extension ClientAddress {
-  init(_ address: SocketAddress?) {
+  package init(_ address: SocketAddress?) {
     switch address {
     case .v4(let address):
       let first = UInt8(truncatingIfNeeded: UInt32(bigEndian: address.address.sin_addr.s_addr) >> 24)

@@ -3,6 +3,7 @@ import Runtime
 import SQL
 import Security
 import SessionState
+import Tokens
 import Values
 
 // From the first byte to the first ReadyForQuery.
@@ -30,7 +31,10 @@ extension ClientConnection {
   func authenticate(_ request: StartupRequest) async {
     do throws(SQLError) {
       if let refusal { throw refusal }
-      if let gatekeeper = services.gatekeeper {
+      if let check = socket.login {
+        guard let secret = await askPlainPassword() else { return }
+        claims = try await check(request.user, request.database, secret)
+      } else if let gatekeeper = services.gatekeeper {
         guard try await logIn(request, at: gatekeeper) else { return }
       } else if !socket.peer.isLoopback {
         throw SQLError(
@@ -68,7 +72,25 @@ extension ClientConnection {
     case .admit: return !isOver
     case .refuse(let refusal): throw refusal.error(for: attempt)
     case .ask(let verifier): return try await checkPassword(of: attempt, against: verifier, at: gatekeeper)
+    case .askToken: return try await checkToken(of: attempt, at: gatekeeper)
     }
+  }
+
+  private func checkToken(of attempt: LoginAttempt, at gatekeeper: Gatekeeper) async throws(SQLError) -> Bool {
+    guard let text = await askPlainPassword() else { return false }
+    do throws(TokenError) {
+      guard let tokens = services.tokens else { throw .noKeys }
+      claims = try tokens.verify(text, of: attempt.user).claims
+    } catch {
+      gatekeeper.conclude(attempt, tokenProblem: error.description)
+      throw SQLError("28P01", "JWT authentication failed for user \"\(attempt.user)\": \(error)")
+    }
+    gatekeeper.conclude(attempt, tokenProblem: nil)
+    return true
+  }
+
+  private func askPlainPassword() async -> String? {
+    await ask(.askPlainPassword).map { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
   }
 
   private func checkPassword(of attempt: LoginAttempt, against verifier: ScramVerifier, at gatekeeper: Gatekeeper)
@@ -127,6 +149,7 @@ extension ClientConnection {
         loop.execute { self.assumeIsolated { $0.end(error, urgently: true) } }
       }
       client.port = socket.peerPort
+      client.claims = claims
       client.tls = tls.map { ($0.facts.version, $0.facts.cipher) }
       client.hear = { [loop] message in
         // What a client has said itself it hears before the end of its statement.
@@ -142,7 +165,7 @@ extension ClientConnection {
 }
 
 extension Gatekeeper.Refusal {
-  fileprivate func error(for attempt: LoginAttempt) -> SQLError {
+  package func error(for attempt: LoginAttempt) -> SQLError {
     switch self {
     case .needsTLS: SQLError("28000", "this server requires TLS", hint: "Connect with sslmode=verify-full.")
     case .hostRule:

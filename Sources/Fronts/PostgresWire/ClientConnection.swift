@@ -69,6 +69,8 @@ package actor ClientConnection: LoopActor {
   // Life
   var key: CancelKey?
   var isAuthenticated = false
+  /// Of the token with which the client has logged in.
+  var claims: String?
   /// The socket is closed, or about to be: nothing is read or written any more.
   var isOver = false
   private var ending: SQLError?
@@ -86,7 +88,7 @@ package actor ClientConnection: LoopActor {
     unownedExecutor = loop.asUnownedSerialExecutor()
     self.services = services
     self.socket = socket
-    machine = ConnectionMachine(offersTLS: services.gatekeeper != nil)
+    machine = ConnectionMachine(offersTLS: services.gatekeeper != nil && socket.login == nil)
     decoder = FrontendDecoder(settings: services.settings)
     inputMemory = MemoryShare(of: services.memory)
   }
@@ -199,7 +201,9 @@ extension ClientConnection {
 
   /// Nil where the bytes complete no data, or end the connection.
   private func decrypted(_ bytes: ByteBuffer) -> ByteBuffer? {
-    if !exchange(&hasHeard, with: true), let gatekeeper = services.gatekeeper, TLSSession.begins(bytes) {
+    if !exchange(&hasHeard, with: true), let gatekeeper = services.gatekeeper, socket.login == nil,
+      TLSSession.begins(bytes)
+    {
       (tls, beganWithTLS) = (gatekeeper.accept(.sql), true)
       machine.beganTLS()
     }

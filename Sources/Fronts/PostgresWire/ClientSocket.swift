@@ -1,5 +1,6 @@
 import NIOCore
 import SQL
+import Values
 
 /// The stream to one client, as a connection uses it, always on the connection's loop. What arrives goes the other way,
 /// through `ClientConnection.received`, `writabilityChanged` and `disconnected`.
@@ -7,6 +8,8 @@ package protocol ClientSocket: AnyObject, Sendable {
   var peer: ClientAddress { get }
   /// Nil without TCP.
   var peerPort: UInt16? { get }
+  /// Set where another protocol carries the bytes, and decides on the login in the place of the gatekeeper.
+  var login: SecretCheck? { get }
   /// Queues bytes to leave now.
   func send(_ bytes: ByteBuffer)
   /// False while more unsent bytes wait than the connection's settings allow.
@@ -23,7 +26,13 @@ package protocol ClientSocket: AnyObject, Sendable {
   func poll(until deadline: NIODeadline, takes: Bool) -> ByteBuffer?
 }
 
+/// Checks what a client has sent as its password, in plain text.
+/// - Returns: the claims, where that was a token.
+package typealias SecretCheck =
+  @Sendable (_ user: String, _ database: String, _ secret: String) async throws(SQLError) -> String?
+
 extension ClientSocket {
+  package var login: SecretCheck? { nil }
   package func set(_ keepalive: Keepalive) {}
   package func poll(until deadline: NIODeadline, takes: Bool) -> ByteBuffer? { nil }
 }

@@ -3,6 +3,7 @@ import Runtime
 import SQL
 import Security
 import Synchronization
+import Tokens
 import Values
 
 /// What all connections of one server share.
@@ -12,6 +13,7 @@ package final class WireServices: Sendable {
   let random: any RandomSource
   /// Nil on a node without security.
   let gatekeeper: Gatekeeper?
+  let tokens: TokenVerifier?
   let logger: Logger
   /// Of the node.
   let memory: MemoryBudget
@@ -24,13 +26,14 @@ package final class WireServices: Sendable {
 
   package init(
     settings: WireSettings, factory: any SessionFactory, random: any RandomSource, memory: MemoryBudget = .unlimited,
-    gatekeeper: Gatekeeper? = nil, logger: Logger = Logger(label: "apus.wire"),
+    gatekeeper: Gatekeeper? = nil, tokens: TokenVerifier? = nil, logger: Logger = Logger(label: "apus.wire"),
     forwardCancel: @escaping @Sendable (CancelKey) -> Void = { _ in }
   ) {
     self.settings = settings
     self.factory = factory
     self.random = random
     self.gatekeeper = gatekeeper
+    self.tokens = tokens
     self.logger = logger
     self.memory = memory
     self.forwardCancel = forwardCancel

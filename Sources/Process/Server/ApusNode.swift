@@ -19,6 +19,7 @@ import SessionState
 import Standby
 import Storage
 import Subscriptions
+import Tokens
 import Upkeep
 import Values
 
@@ -38,6 +39,8 @@ package final class ApusNode: Sendable {
   let runtime: Runtime
 
   private let keyValues: KeyValueService
+  private let api: APIService?
+  private let tokens: TokenVerifier
   private let subscriptions: SubscriptionService
   private let upkeep: Upkeep
   private let traces: TraceService?
@@ -49,11 +52,13 @@ package final class ApusNode: Sendable {
   private let conversion: Task<Void, Never>
 
   private init(
-    standby: StandbyService, traces: TraceService?,
+    standby: StandbyService, traces: TraceService?, api: APIService?, tokens: TokenVerifier,
     core: NodeCore, sql: PostgresServer, keyValues: KeyValueService, http: HTTPServer, passwords: PasswordChecker?,
     files: SecurityFiles?, backups: BackupService, changes: ChangeService, subscriptions: SubscriptionService,
     upkeep: Upkeep, conversion: Task<Void, Never>, runtime: Runtime
   ) {
+    self.api = api
+    self.tokens = tokens
     self.changes = changes
     self.upkeep = upkeep
     self.conversion = conversion
@@ -161,7 +166,12 @@ package final class ApusNode: Sendable {
     node.transport.handleJoins { await joins.answer($0, proof: $1, from: $2) }
     let roles = CatalogRoles(node: node)
     let gatekeeper = files.map { Gatekeeper(files: $0, roles: roles, audit: audit, clock: runtime.clock) }
-    let security = SecurityStatus(insecureListeners: configuration.insecureListeners, gatekeeper: gatekeeper)
+    let tokens = try TokenVerifier(configuration.tokens, roles: roles, clock: runtime.clock)
+    tokens.watch(on: runtime) {
+      logger.error("the earlier keys of tokens stay in force", metadata: ["reason": "\($0)"])
+    }
+    let security = SecurityStatus(
+      insecureListeners: configuration.insecureListeners, gatekeeper: gatekeeper, tokens: tokens)
     for alarm in security.alarms(now: Int64(runtime.clock.wallMicroseconds() / 1_000_000)) {
       logger.warning("\(alarm)")
     }
@@ -220,8 +230,8 @@ package final class ApusNode: Sendable {
     let sql = try await listening(for: "SQL clients", setting: "sql_port", on: sqlAddress) {
       try await PostgresServer.start(
         host: configuration.sqlHost, port: configuration.sqlPort, loops: runtime.loops, factory: factory,
-        random: runtime.random, memory: runtime.memory, settings: wire, gatekeeper: gatekeeper, logger: logger,
-        forwardCancel: { SessionServices.forward($0, from: node) })
+        random: runtime.random, memory: runtime.memory, settings: wire, gatekeeper: gatekeeper, tokens: tokens,
+        logger: logger, forwardCancel: { SessionServices.forward($0, from: node) })
     }
     var redis = RedisServer.Settings(
       address: Address(
@@ -244,7 +254,19 @@ package final class ApusNode: Sendable {
           at: address, advertised: configuration.advertisedSentinelAddress(beside: redis.advertised))
       }
     }
-    SessionServices.serve(sessions.registry, of: sql, on: node)
+    var apiSettings = configuration.api
+    if apiSettings.host.isEmpty { apiSettings.host = configuration.sqlHost }
+    let apiAddress = Address(host: apiSettings.host, port: apiSettings.port)
+    var api: APIService?
+    if apiSettings.port != 0 {
+      api = try await listening(for: "the API", setting: "api_port", on: apiAddress) {
+        try await APIService(
+          apiSettings, on: node, sessions: sessions, limits: limits, sql: sql, tokens: tokens,
+          gatekeeper: gatekeeper ?? Gatekeeper(files: nil, roles: roles, audit: audit, clock: runtime.clock),
+          passwords: passwords)
+      }
+    }
+    SessionServices.serve(sessions.registry, of: sql, api: api?.server, on: node)
     subscriptions.start(sessions, sql.cancelKeys)
     let upkeep = Upkeep(on: node, sessions: sessions) { [keys = sql.cancelKeys, runtime] in
       guard let key = keys.reserve(secret: UInt32(truncatingIfNeeded: runtime.random.next())) else { return nil }
@@ -276,7 +298,7 @@ package final class ApusNode: Sendable {
       alarms: NodeAlarms(
         of: node, security: security, slots: changes.upkeep, subscriptions: subscriptions, upkeep: upkeep),
       console: console, started: runtime.clock.wallMicroseconds(), traces: traces,
-      replicas: StartingReplicas(of: node)
+      replicas: StartingReplicas(of: node), api: api?.server
     )
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, passwords: passwords, roles: roles)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {
@@ -288,7 +310,7 @@ package final class ApusNode: Sendable {
       "serving",
       metadata: [
         "sql": "\(sqlAddress)", "kv": configuration.kvPort == 0 ? "none" : "\(redis.address)", "rpc": "\(rpc)",
-        "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
+        "http": "\(httpAddress)", "api": api == nil ? "none" : "\(apiAddress)", "data": "\(absoluteDataDirectory)",
         "secure": "\(files != nil)", "loops": "\(loops)", "open_files_max": "\(FileDescriptors.limit)",
       ])
     let conversion = limits.convertTables(
@@ -301,7 +323,7 @@ package final class ApusNode: Sendable {
         "a table could not move \(goal) yet", metadata: ["table": "\(name)", "reason": "\(failure.message)"])
     }
     return ApusNode(
-      standby: standby, traces: traces,
+      standby: standby, traces: traces, api: api, tokens: tokens,
       core: node, sql: sql, keyValues: keyValues, http: http, passwords: passwords, files: files, backups: backups,
       changes: changes, subscriptions: subscriptions, upkeep: upkeep, conversion: conversion, runtime: runtime)
   }
@@ -331,6 +353,8 @@ package final class ApusNode: Sendable {
     changes.upkeep.stop()
     conversion.cancel()
     await upkeep.stop()
+    await api?.stop()
+    tokens.stop()
     await keyValues.stop()
     await sql.stop(gracefully: true)
     await subscriptions.stop()

@@ -9,6 +9,7 @@ import SessionState
 import Standby
 import Tablet
 import TraceExport
+import WebAPI
 
 /// `/metrics` in Prometheus' text format (version 0.0.4). Per node; tablets only where asked for, and with a limit, since
 /// their number is not bounded.
@@ -26,6 +27,7 @@ struct MetricsPage {
   var started: UInt64
   var spans: TraceExporter.Counts?
   var schedules: [ScheduleReport] = []
+  var api: APICounts?
 
   func text(tabletLimit: Int) async -> String {
     var page = Page()
@@ -86,14 +88,14 @@ struct MetricsPage {
     page.gauge(
       "apus_insecure_listeners", "Ports that listen beyond loopback and ask for no certificate.",
       Double(security.insecureListeners.count))
-    if let gatekeeper = security.gatekeeper {
+    if let gatekeeper = security.gatekeeper, let files = gatekeeper.files {
       page.begin("apus_certificate_expiry_timestamp_seconds", "When a certificate in force stops being valid.", "gauge")
-      for (file, expiry) in gatekeeper.files.current.expiries {
+      for (file, expiry) in files.current.expiries {
         page.sample("apus_certificate_expiry_timestamp_seconds", Double(expiry), [("file", file)])
       }
       page.gauge(
         "apus_security_files_invalid", "Whether the certificates or rules on the disk cannot be used.",
-        gatekeeper.files.problem == nil ? 0 : 1)
+        files.problem == nil ? 0 : 1)
       page.counter(
         "apus_logins_refused_total", "Logins, handshakes and joins that were refused.",
         Double(gatekeeper.audit.refusalCount))
@@ -131,6 +133,15 @@ struct MetricsPage {
       let (metric, help) = KeyValueService.metric(for: name)
       let value = Double(keyValues[name])
       if metric.hasSuffix("_total") { page.counter(metric, help, value) } else { page.gauge(metric, help, value) }
+    }
+
+    if let api {
+      page.gauge("apus_api_connections", "Connections to the API's port.", Double(api.connections))
+      page.counter("apus_api_requests_total", "Requests to the API's port.", Double(api.requests))
+      page.counter("apus_api_requests_failed_total", "Those with a status of 400 or more.", Double(api.failures))
+      page.gauge("apus_api_subscriptions", "Channels that get live changes.", Double(api.subscriptions))
+      page.counter(
+        "apus_api_subscribers_dropped_total", "Subscribers that read too slowly.", Double(api.droppedSubscribers))
     }
 
     let wire = sql.counters

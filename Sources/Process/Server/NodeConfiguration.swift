@@ -5,8 +5,10 @@ import Runtime
 import Scheduling
 import SessionState
 import Tablet
+import Tokens
 import Transport
 import Values
+import WebAPI
 import Yams
 
 /// How an operator describes one node: by a YAML file, the environment and flags, in that order of rising strength.
@@ -33,6 +35,8 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var kvSentinelPort = 0
   package var kvSentinelAdvertise = ""
   package var kvMasterNames = ["mymaster", "apus"]
+  package var api = APISettings()
+  package var tokens = TokenSettings()
   package var rpcHost = "127.0.0.1"
   package var rpcPort = 7433
   package var httpHost = "127.0.0.1"
@@ -151,6 +155,30 @@ extension NodeConfiguration {
     optional("kv_master_names", "The masters that Sentinel's clients may ask for, with commas between them.") {
       $0.kvMasterNames = $1.split { $0 == "," || $0.isWhitespace }.map(String.init)
     },
+    optional("api_host", "The address of the API over HTTP, if not sql_host.") { $0.api.host = Address.host($1) },
+    number("api_port", "The port of the API over HTTP; 0 for none.", 0...65535) { $0.api.port = $1 },
+    text("api_database", "The database of the API's REST requests and live changes.") { $0.api.database = $1 },
+    text("api_schemas", "The schemas that REST requests may name, with commas; the first is the default.") {
+      $0.api.schemas = items(of: $1)
+    },
+    optional("api_origins", "The origins whose pages may use the API, as https://app.example, with commas; * for all.")
+    {
+      $0.api.origins = items(of: $1.lowercased())
+    },
+    number("api_requests_per_second", "Requests to the API from one address.", 1...10_000_000) {
+      $0.api.requestsPerSecondMax = $1
+    },
+    optional("jwt_keys", "Files and HTTPS addresses with the keys of tokens, with commas.") {
+      $0.tokens.keys = $1.split(separator: ",").map { String($0.trimmingPrefix(" ")) }
+    },
+    optional("jwt_ca_file", "The authorities of those addresses' certificates, in place of the system's.") {
+      $0.tokens.authorities = $1.isEmpty ? nil : $1
+    },
+    optional("jwt_issuer", "What a token's iss has to be; several with commas.") { $0.tokens.issuers = items(of: $1) },
+    optional("jwt_audience", "What a token's aud has to be; several with commas.") {
+      $0.tokens.audiences = items(of: $1)
+    },
+    text("jwt_role_claim", "The claim of a token that names its role.") { $0.tokens.roleClaim = $1 },
     text("rpc_host", "The address for other nodes.") { $0.rpcHost = Address.host($1) },
     number("rpc_port", "The port for other nodes.", 1...65535) { $0.rpcPort = $1 },
     text("http_host", "The address for /livez, /readyz, /metrics and /status.") { $0.httpHost = Address.host($1) },
@@ -410,6 +438,12 @@ extension NodeConfiguration {
     _ = try linkDelaysNanoseconds()
     guard kvSentinelPort == 0 || kvPort != 0 else {
       throw ConfigurationError("kv_sentinel_port is set, and kv_port is not; a sentinel names that port as its master")
+    }
+    guard !api.schemas.isEmpty else { throw ConfigurationError("api_schemas names no schema") }
+    if let origin = api.origins.first(where: { $0 != "*" && $0.wholeMatch(of: /[a-z][a-z0-9+.-]*:\/\/[^\/*]+/) == nil })
+    {
+      throw ConfigurationError(
+        "api_origins has \"\(origin)\"; an origin is as https://app.example:8443, without a path")
     }
     let advertised = [
       ("sql", sqlAdvertise), ("rpc", rpcAdvertise), ("http", httpAdvertise), ("kv", kvAdvertise),

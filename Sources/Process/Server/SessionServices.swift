@@ -7,10 +7,11 @@ import Schema
 import SessionState
 import Tablet
 import Transactions
+import WebAPI
 
 /// What other nodes ask of this one's SQL sessions: which there are, and to stop one.
 enum SessionServices {
-  static func serve(_ registry: SessionRegistry, of sql: PostgresServer, on node: NodeCore) {
+  static func serve(_ registry: SessionRegistry, of sql: PostgresServer, api: APIServer?, on node: NodeCore) {
     let loop = node.runtime.loops[0]
     node.transport.handle(NodeService.sessions.rawValue, on: loop) { [catalog = node.catalog] _, _, _ in
       var writer = ByteWriter()
@@ -23,8 +24,11 @@ enum SessionServices {
     }
     node.transport.handle(NodeService.channelMessages.rawValue, on: loop) { _, bytes, _ in
       var reader = ByteReader(bytes)
-      registry.deliver(
-        try reader.readArray(minimumSize: 4) { reader throws(CodingError) in try ChannelMessage(from: &reader) })
+      let messages = try reader.readArray(minimumSize: 4) { reader throws(CodingError) in
+        try ChannelMessage(from: &reader)
+      }
+      registry.deliver(messages)
+      api?.hear(messages)
       return []
     }
     node.transport.handle(NodeService.cancelRequest.rawValue, on: loop) { _, bytes, _ in

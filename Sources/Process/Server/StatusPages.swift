@@ -11,6 +11,7 @@ import Schema
 import SessionState
 import Standby
 import Tablet
+import WebAPI
 
 /// What operators and their tools ask of a node over HTTP. The console at `/` links to the other pages.
 struct StatusPages: Sendable {
@@ -32,6 +33,7 @@ struct StatusPages: Sendable {
   var started: UInt64
   var traces: TraceService?
   var replicas: StartingReplicas
+  var api: APIServer?
 
   func respond(to request: HTTPRequest, of visitor: Visitor?) async -> HTTPResponse {
     switch request.path {
@@ -48,7 +50,8 @@ struct StatusPages: Sendable {
           node: node, sql: sql, keyValues: keyValues, sessions: sessions, droppedLogLines: log.droppedCount,
           standstills: standstills.counts,
           security: security, standby: await standbyStatus(), backups: backups.status,
-          started: started, spans: await traces?.exporter.counts, schedules: await alarms.upkeep.reports()
+          started: started, spans: await traces?.exporter.counts, schedules: await alarms.upkeep.reports(),
+          api: api?.counts
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)
       )
     case "/status": return await onQueryThread { json(await statusDocument()) }

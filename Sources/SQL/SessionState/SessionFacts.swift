@@ -26,6 +26,10 @@ package struct SessionFacts: Sendable {
   package var expiringTable: TableID?
   /// Whether it only watches the cluster. Such a session is in no list of sessions, and its statements in no statistics.
   package var isObserver = false
+  /// Whether it runs only the statements that the node writes for the bearer of a token. Its role needs no `LOGIN` then.
+  package var servesBearers = false
+  /// Whether its queries may ask which of some given rows the role could select.
+  package var testsGivenRows = false
   /// Set where it stands in for sessions of another node. Its process id then tells only that node.
   package var gatewayNeed: GatewayNeed?
 

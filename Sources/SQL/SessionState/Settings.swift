@@ -239,6 +239,7 @@ package struct Settings: Sendable {
   @discardableResult
   package mutating func set(_ name: String, to value: String?, isLocal: Bool = false) throws(SQLError) -> String {
     let key = name.lowercased()
+    try TokenClaims.requireChangeable(key, among: values)
     let stored: String
     if let value {
       stored = try parser.accepted(name, value)
@@ -259,6 +260,7 @@ package struct Settings: Sendable {
     clauses.beginCall()
     var new: [String: String] = [:]
     for setting in settings { new[setting.name.lowercased()] = try parser.accepted(setting.name, setting.value) }
+    for key in new.keys { try TokenClaims.requireChangeable(key, among: values) }
     for key in new.keys { clauses.note(key, from: shown(key) ?? "") }
     take(new)
   }
@@ -282,6 +284,31 @@ package struct Settings: Sendable {
     clauses.keep(values.all.keys)
     beforeLocal = [:]
     settle()
+  }
+
+  // MARK: - Requests over HTTP
+
+  /// Takes the claims of a verified token, in the place of all that the client or a stored setting has said of them.
+  package mutating func start(claims: String) {
+    for key in values.all.keys where TokenClaims.covers(key) {
+      values[key] = nil
+      initial[key] = nil
+    }
+    start(request: [(TokenClaims.setting, claims), (TokenClaims.lock, "on")])
+  }
+
+  /// Takes values that describe a request. Their names are in lower case, and none is that of a built-in setting.
+  package mutating func start(request: [(name: String, value: String)]) {
+    for (key, value) in request {
+      values[key] = value
+      initial[key] = value
+    }
+    settle([])
+  }
+
+  /// Whether the values and the roles are those of an earlier copy.
+  package func isUnchanged(since earlier: Settings) -> Bool {
+    box === earlier.box || values == earlier.values && box.parts.roles == earlier.box.parts.roles
   }
 
   // MARK: - Other nodes

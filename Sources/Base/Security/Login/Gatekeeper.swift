@@ -58,14 +58,17 @@ package final class Gatekeeper: Sendable {
     case refuse(Refusal)
     /// The client has to prove a password; `conclude` follows.
     case ask(ScramVerifier)
+    /// The client has to send a token.
+    case askToken
   }
 
-  package enum Refusal: Sendable { case needsTLS, hostRule, certificate, password, tooManyFailures }
+  package enum Refusal: Error { case needsTLS, hostRule, certificate, password, tooManyFailures }
 
   /// The built-in superuser, whose password may come from a file.
   package static let admin = "apus"
 
-  package let files: SecurityFiles
+  /// Nil for the API's port of a node without certificates, which asks for secrets all the same.
+  package let files: SecurityFiles?
   package let roles: any RoleSource
   package let audit: AuditLog
   private let clock: any Clock
@@ -73,7 +76,7 @@ package final class Gatekeeper: Sendable {
   private let cancels = Mutex<(second: UInt64, counts: [[UInt8]: Int])>((0, [:]))
   private static let cancelsPerSecondMax = 200
 
-  package init(files: SecurityFiles, roles: any RoleSource, audit: AuditLog, clock: any Clock) {
+  package init(files: SecurityFiles?, roles: any RoleSource, audit: AuditLog, clock: any Clock) {
     self.files = files
     self.roles = roles
     self.audit = audit
@@ -82,7 +85,7 @@ package final class Gatekeeper: Sendable {
 
   /// The server's side of TLS. A client may come without a certificate; one that it brings has to be valid, and no node's.
   package func accept(_ service: TLSContext.Service) -> TLSSession {
-    let credentials = files.current
+    guard let credentials = files?.current else { preconditionFailure("a node without certificates has no TLS") }
     return TLSSession(service == .sql ? credentials.sql : credentials.http) { chain throws(SecurityError) in
       guard let leaf = chain.first else { return }
       try credentials.clientTrust.verify(chain, for: .client)
@@ -91,35 +94,63 @@ package final class Gatekeeper: Sendable {
   }
 
   package func verdict(on attempt: LoginAttempt) -> Verdict {
+    switch method(for: attempt) {
+    case .failure(let refusal): .refuse(refusal)
+    case .success(.trust): admit(attempt, by: "trust")
+    case .success(.certificate): admit(attempt, by: "certificate")
+    case .success(.token): .askToken
+    case .success: .ask(verifier(of: attempt.user))
+    }
+  }
+
+  /// For the API's port, where each client brings a password or a token. A host rule has to take that kind of secret, or trust the client.
+  package func refusal(of attempt: LoginAttempt, bringing secret: HostRules.Method) -> Refusal? {
+    guard files?.current.hostRules != nil else { return nil }
+    switch method(for: attempt) {
+    case .failure(let refusal): return refusal
+    case .success(secret), .success(.trust): return nil
+    case .success: return refuse(attempt, .hostRule, "the host rule asks for another kind of login")
+    }
+  }
+
+  /// How the client has to prove who it is.
+  private func method(for attempt: LoginAttempt) -> Result<HostRules.Method, Refusal> {
     let hasTLS = attempt.tlsVersion != nil
     let isNamed = attempt.certificate?.commonName?.utf8.elementsEqual(attempt.user.utf8) == true
-    guard let rules = files.current.hostRules else {
-      guard hasTLS else { return refuse(attempt, .needsTLS, "the client does not use TLS") }
-      return isNamed ? admit(attempt, by: "certificate") : .ask(password(of: attempt.user).verifier)
+    guard let rules = files?.current.hostRules else {
+      guard hasTLS else { return .failure(refuse(attempt, .needsTLS, "the client does not use TLS")) }
+      return .success(isNamed ? .certificate : .password)
     }
     let rule = rules.rule(
       user: attempt.user, database: attempt.database, address: IPAddress(attempt.address), hasTLS: hasTLS
     ) {
       roles.isMember(attempt.user, of: $0)
     }
-    guard let rule else { return refuse(attempt, .hostRule, "no host rule matches") }
+    guard let rule else { return .failure(refuse(attempt, .hostRule, "no host rule matches")) }
     if rule.certificate != .none, attempt.certificate == nil {
-      return refuse(attempt, .certificate, "the host rule in line \(rule.line) needs a certificate")
+      return .failure(refuse(attempt, .certificate, "the host rule in line \(rule.line) needs a certificate"))
     }
     if rule.certificate == .name, !isNamed {
-      return refuse(attempt, .certificate, "the certificate is for \"\(attempt.certificate?.commonName ?? "")\"")
+      let name = attempt.certificate?.commonName ?? ""
+      return .failure(refuse(attempt, .certificate, "the certificate is for \"\(name)\""))
     }
-    return switch rule.method {
-    case .reject: refuse(attempt, .hostRule, "the host rule in line \(rule.line) rejects the client")
-    case .trust: admit(attempt, by: "trust")
-    case .certificate: admit(attempt, by: "certificate")
-    case .password: .ask(password(of: attempt.user).verifier)
-    }
+    guard rule.method == .reject else { return .success(rule.method) }
+    return .failure(refuse(attempt, .hostRule, "the host rule in line \(rule.line) rejects the client"))
+  }
+
+  /// What the password of a user has to match. A name without one gets a verifier that looks alike.
+  package func verifier(of user: String) -> ScramVerifier { password(of: user).verifier }
+
+  /// Records how a login by token has ended.
+  /// - Parameter problem: nil for a good token.
+  package func conclude(_ attempt: LoginAttempt, tokenProblem problem: String?) {
+    guard let problem else { return record(attempt, by: "jwt") }
+    audit.refused("login", fields(of: attempt, ["reason": "\(problem)"]))
   }
 
   /// Whether a client that has logged in over HTTP has also proved what the host rule for a database demands.
   package func extends(_ login: LoginAttempt, to database: String) -> Bool {
-    guard let rules = files.current.hostRules else { return true }
+    guard let rules = files?.current.hostRules else { return true }
     func rule(for database: String?) -> HostRules.Rule? {
       rules.rule(user: login.user, database: database, address: IPAddress(login.address), hasTLS: true) {
         roles.isMember(login.user, of: $0)
@@ -171,7 +202,7 @@ package final class Gatekeeper: Sendable {
   /// The verifier that a client has to match, and why even that would not let it in.
   private func password(of user: String) -> (verifier: ScramVerifier, obstacle: String?) {
     let mock = ScramVerifier(mockFor: user, secret: roles.secret)
-    if user == Self.admin, let verifier = files.current.adminPassword { return (verifier, nil) }
+    if user == Self.admin, let verifier = files?.current.adminPassword { return (verifier, nil) }
     guard let role = roles.role(named: user) else { return (mock, "there is no such role") }
     guard let verifier = role.verifier else { return (mock, "the role has no password") }
     if let expiry = role.passwordExpiry, expiry < clock.wallMicroseconds() {
@@ -182,7 +213,8 @@ package final class Gatekeeper: Sendable {
 
   private func admit(_ attempt: LoginAttempt, by method: String) -> Verdict {
     guard roles.role(named: attempt.user)?.canLogin == true else {
-      return refuse(attempt, method == "trust" ? .hostRule : .certificate, "there is no such role that may log in")
+      let refusal: Refusal = method == "trust" ? .hostRule : .certificate
+      return .refuse(refuse(attempt, refusal, "there is no such role that may log in"))
     }
     record(attempt, by: method)
     return .admit
@@ -190,12 +222,13 @@ package final class Gatekeeper: Sendable {
 
   /// HTTP logs in with every request, which would flood the log.
   private func record(_ attempt: LoginAttempt, by method: String) {
-    if attempt.database != nil { audit.record("login", "logged in", fields(of: attempt, ["method": "\(method)"])) }
+    if ["http", "api"].contains(attempt.port) { return }
+    audit.record("login", "logged in", fields(of: attempt, ["method": "\(method)"]))
   }
 
-  private func refuse(_ attempt: LoginAttempt, _ refusal: Refusal, _ reason: String) -> Verdict {
+  private func refuse(_ attempt: LoginAttempt, _ refusal: Refusal, _ reason: String) -> Refusal {
     audit.refused("login", fields(of: attempt, ["reason": "\(reason)"]))
-    return .refuse(refusal)
+    return refusal
   }
 
   private func fields(of attempt: LoginAttempt, _ others: Logger.Metadata) -> Logger.Metadata {

@@ -1,7 +1,7 @@
 /// Which clients may connect and how they prove who they are, in the form of PostgreSQL's `pg_hba.conf`. The first rule that
 /// matches decides.
 package struct HostRules: Sendable {
-  package enum Method: Sendable { case trust, reject, password, certificate }
+  package enum Method: Sendable { case trust, reject, password, certificate, token }
 
   /// What a rule demands of the client's certificate.
   package enum CertificateCheck: Sendable { case none, authority, name }
@@ -142,9 +142,10 @@ package struct HostRules: Sendable {
     // As in PostgreSQL, md5 means SCRAM for a role that has a SCRAM verifier, and here each has.
     let methods: [String: Method] = [
       "trust": .trust, "reject": .reject, "scram-sha-256": .password, "md5": .password, "cert": .certificate,
+      "jwt": .token,
     ]
     guard let method = methods[name] else {
-      throw SecurityError("the method \"\(name)\" is not supported; use scram-sha-256, cert, trust or reject")
+      throw SecurityError("the method \"\(name)\" is not supported; use scram-sha-256, cert, jwt, trust or reject")
     }
     rule.method = method
     for option in rest.joined().map(\.text) {
@@ -156,6 +157,7 @@ package struct HostRules: Sendable {
     }
     if method == .certificate { rule.certificate = .name }
     guard rule.certificate == .none || needsTLS == true else { throw SecurityError("certificates need a hostssl rule") }
+    guard method != .token || needsTLS == true else { throw SecurityError("tokens need a hostssl rule") }
     return rule
   }
 

@@ -15,6 +15,8 @@ package final class ChangeStream {
     package var selection: ChangeSelection
     /// Tests the prefix of a message; nil where none is wanted.
     package var wantsMessage: (@Sendable (String) -> Bool)?
+    /// Whether it wants each write of a transaction. Otherwise it gets only rows that other transactions could see.
+    package var wantsSteps = true
     package var limits = ExecutionLimits()
     /// For the names and texts of `ChangedTable`.
     package var facts: SessionFacts
@@ -42,7 +44,7 @@ package final class ChangeStream {
   /// - Parameter node: the gateway's.
   package init(_ order: Order, from position: StreamPosition, through gateway: Gateway, on node: NodeID) {
     self.order = order
-    reader = VersionReader(gateway: gateway)
+    reader = VersionReader(gateway: gateway, readsSteps: order.wantsSteps)
     self.node = node
     self.position = position
   }
@@ -88,7 +90,9 @@ package final class ChangeStream {
   }
 
   /// Returns when there may be more changes, and after about a second at the latest.
-  func awaitWrite() async { await gateway.awaitWrite(to: known?.epoch.wanted.map(\.range) ?? [], since: time) }
+  package func awaitWrite() async {
+    await gateway.awaitWrite(to: known?.epoch.wanted.map(\.range) ?? [], since: time)
+  }
 
   private func play(_ window: Window, to emit: (StreamEvent) async throws(SQLError) -> Bool) async throws(SQLError)
     -> Bool

@@ -11,26 +11,28 @@ package final class ChangedTable: Sendable {
     /// In the rows of changes.
     package let position: Int
     /// `pg_attribute.attnum`.
-    let number: Int
+    package let number: Int
     /// Below its domain, if it has one.
     package let type: SQLType
     let typeOID: UInt32
     let typeModifier: Int32
     let domain: TableDescriptor?
     let isNotNull: Bool
-    let isInIdentity: Bool
-    let isInPrimaryKey: Bool
+    package let isInIdentity: Bool
+    package let isInPrimaryKey: Bool
   }
 
   package let id: TableID
   package let schema: String
   package let name: String
   package let columns: [Column]
-  let identity: ObjectTraits.ReplicaIdentity
+  /// Also those that a publication leaves out.
+  package let allColumns: [Column]
+  package let identity: ObjectTraits.ReplicaIdentity
   let hasIdentity: Bool
   /// Those of that time.
   let names: CatalogNames
-  let format: FormatSettings
+  package let format: FormatSettings
 
   /// - Parameter root: the table whose columns the rows have.
   init(_ route: Route, rowsOf root: TableDescriptor, names: CatalogNames, format: FormatSettings) {
@@ -40,10 +42,8 @@ package final class ChangedTable: Sendable {
     (id, schema, name) = (target.id, target.schema, target.name)
     (identity, hasIdentity) = (target.traits.replicaIdentity, identityColumns != nil)
     (self.names, self.format) = (names, format)
-    columns = shown.columns.enumerated().compactMap { place, column in
-      guard !column.isHidden, route.columns?.contains(column.name) ?? true,
-        let position = root.position(ofColumnNamed: column.name)
-      else { return nil }
+    allColumns = shown.columns.enumerated().compactMap { place, column in
+      guard !column.isHidden, let position = root.position(ofColumnNamed: column.name) else { return nil }
       return Column(
         name: column.name, position: position, number: place + 1, type: column.type,
         typeOID: column.domain.map { catalog.oid(of: $0.type) } ?? column.type.oid,
@@ -51,14 +51,15 @@ package final class ChangedTable: Sendable {
         domain: column.domain.flatMap { catalog.tables[$0.id] }, isNotNull: column.isNotNull,
         isInIdentity: identityColumns?.contains(column.name) ?? false, isInPrimaryKey: key.contains(place))
     }
+    columns = allColumns.filter { route.columns?.contains($0.name) ?? true }
   }
 
   /// Whether an update has to name its row by the old values.
-  func needsOldIdentity(from old: Row, to new: Row) -> Bool {
+  package func needsOldIdentity(from old: Row, to new: Row) -> Bool {
     identity == .full || columns.contains { $0.isInIdentity && !old[$0.position].isIdentical(to: new[$0.position]) }
   }
 
-  func text(of column: Column, in row: Row) -> String {
+  package func text(of column: Column, in row: Row) -> String {
     TextFormat.text(row[column.position], as: column.type, settings: format)
   }
 
@@ -69,7 +70,7 @@ package final class ChangedTable: Sendable {
   }
 
   /// As `pg_type` has it.
-  func storedName(of type: SQLType) -> TableName {
+  package func storedName(of type: SQLType) -> TableName {
     let mark = type.kind.element == nil ? "" : "_"
     if let own = type.ownObject.flatMap({ names.catalog.tables[TableID($0)] }) {
       return TableName(schema: own.schema, name: mark + own.name)

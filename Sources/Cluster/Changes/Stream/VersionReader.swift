@@ -22,6 +22,8 @@ struct VersionReader {
   }
 
   let gateway: Gateway
+  /// Without steps, a commit shows only what it has made of each row.
+  var readsSteps = true
 
   /// So many tablets are asked at a time.
   private static let width = 8
@@ -36,6 +38,7 @@ struct VersionReader {
     _ ranges: [KeyRange], since: HybridTime?, at time: HybridTime, stepsFrom: UInt32? = nil,
     take: (Version) async throws(SQLError) -> Bool
   ) async throws(SQLError) {
+    let stepsFrom = readsSteps ? stepsFrom : nil
     let map = gateway.catalog.map
     let parts = ranges.flatMap(map.parts)
     let shares = Dictionary(grouping: parts, by: \.tablet).sorted { $0.key < $1.key }.map {

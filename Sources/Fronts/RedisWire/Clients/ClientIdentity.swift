@@ -135,6 +135,7 @@ final class ClientIdentity {
     switch gatekeeper.verdict(on: attempt) {
     case .admit: refusal = nil
     case .refuse(let reason): refusal = reason
+    case .askToken: refusal = .hostRule
     case .ask(let verifier):
       guard let password, let passwords = server.settings.passwords else { throw Self.wrongPassword }
       refusal = await passwords.check(password, of: attempt, against: verifier)

@@ -37,19 +37,22 @@ struct Manifests {
 
   private func labels(of node: Int) -> JSON { selector.merging([Self.nodeLabel: "\(node)"]) }
 
-  private func ports(_ names: [String], as field: String) -> JSON {
-    .array(names.map { ["name": JSON($0), field: JSON(Self.ports[$0] ?? 0)] })
+  /// The port `api` is there only where the spec's settings give it a number.
+  private func ports(_ names: [String], as field: String, apiPort: Int? = nil) -> JSON {
+    .array(names.compactMap { name in (Self.ports[name] ?? apiPort).map { ["name": JSON(name), field: JSON($0)] } })
   }
 
-  func services(isOpen: Bool) -> [JSON] {
+  func services(isOpen: Bool, _ spec: ClusterSpec) -> [JSON] {
+    let apiPort = spec.nodeSettings["api_port"].flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil }
     func service(_ suffix: String, _ names: [String], _ more: JSON = [:]) -> JSON {
-      object(suffix, ["spec": more.merging(["selector": selector, "ports": ports(names, as: "port")])])
+      object(
+        suffix, ["spec": more.merging(["selector": selector, "ports": ports(names, as: "port", apiPort: apiPort)])])
     }
     // The nodes must find each other before any of them is ready.
     return [
       service("nodes", ["rpc"], ["clusterIP": "None", "publishNotReadyAddresses": true]), service("join", ["rpc"]),
     ]
-      + (isOpen ? [service("sql", ["sql", "redis", "http"])] : [])
+      + (isOpen ? [service("sql", ["sql", "redis", "http", "api"])] : [])
   }
 
   /// `maxUnavailable` would not count a StatefulSet while it has no pod.

@@ -87,7 +87,7 @@ final class Reconciler {
     let podCount = ledger.nodes.count { [.new, .member].contains($0.state) || seen.templates[$0.number] != nil }
     attempt { try api.apply(.budget, manifests.budget(podCount: podCount)) }
     // Without force, a service of that name stays with the program that it belongs to.
-    for service in manifests.services(isOpen: ledger.isOpen) {
+    for service in manifests.services(isOpen: ledger.isOpen, spec) {
       attempt { try api.apply(.service, service, force: false) }
     }
     let runner = StepRunner(api: api, nodes: nodes, manifests: manifests, ledger: ledger, revision: demands.revision)

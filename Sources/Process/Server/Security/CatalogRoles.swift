@@ -2,9 +2,10 @@ import Node
 import Passwords
 import Schema
 import Security
+import Tokens
 
 /// The roles in a node's copy of the catalog.
-struct CatalogRoles: RoleSource {
+struct CatalogRoles: RoleSource, TokenRoles {
   var node: NodeCore
 
   func role(named name: String) -> LoginRole? {
@@ -16,6 +17,15 @@ struct CatalogRoles: RoleSource {
   }
 
   func isMember(_ user: String, of role: String) -> Bool { node.catalog.current.isMember(user, of: role) }
+
+  func mayBeNamedByToken(_ name: String) -> Bool {
+    let catalog = node.catalog.current
+    guard let role = catalog.roleObject(named: name), let grantee = catalog.roleObject(named: TokenSettings.grantee),
+      role.id != grantee.id, catalog.roles(of: grantee.id, by: .membership).contains(role.id)
+    else { return false }
+    // A member of a superuser's role can become that by SET ROLE.
+    return catalog.roles(of: role.id, by: .membership).allSatisfy { catalog.roleObject($0)?.role?.isSuperuser != true }
+  }
 
   /// Whether the role may see the HTTP pages.
   func mayMonitor(_ user: String) -> Bool { node.catalog.current.hasPrivileges(user, of: "pg_monitor") }

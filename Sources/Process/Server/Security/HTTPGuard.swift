@@ -60,7 +60,7 @@ final class HTTPGuard: Sendable {
     let attempt = LoginAttempt(user: user, database: nil, address: request.address, tls: tls)
     switch gatekeeper.verdict(on: attempt) {
     case .admit: break
-    case .refuse: return .failure(Self.unauthorized)
+    case .refuse, .askToken: return .failure(Self.unauthorized)
     case .ask(let verifier):
       guard let password = login?.password, let passwords else { return .failure(Self.unauthorized) }
       switch await passwords.check(password, of: attempt, against: verifier) {
@@ -84,7 +84,7 @@ final class HTTPGuard: Sendable {
   /// A web page of another site can give its own name this node's address, and then read what the browser gets from here.
   private func isOwn(_ header: String) -> Bool {
     let host = (Address(header)?.host ?? Address.host(header)).lowercased()
-    return IPAddress(host) != nil || names.contains(host) || gatekeeper?.files.current.served.names(host) == true
+    return IPAddress(host) != nil || names.contains(host) || gatekeeper?.files?.current.served.names(host) == true
   }
 
   private static func basicLogin(_ header: String) -> (user: String, password: String)? {

@@ -1,6 +1,7 @@
 import Logging
 import Runtime
 import Security
+import Tokens
 
 extension NodeConfiguration {
   /// Where the node's certificates are, or will be when it has joined with its token; nil for a node without security.
@@ -43,12 +44,14 @@ extension NodeConfiguration {
 struct SecurityStatus: Sendable {
   var insecureListeners: [String]
   var gatekeeper: Gatekeeper?
+  var tokens: TokenVerifier?
 
   private static let warningSeconds: Int64 = 30 * 86_400
 
   /// - Parameter now: in seconds since the Unix epoch.
   func alarms(now: Int64) -> [String] {
     var alarms = insecureListeners.map { "\($0) listens beyond loopback and asks for no certificate" }
+    alarms += (tokens?.problems ?? []).map { "the earlier keys of tokens stay in force: \($0)" }
     guard let files = gatekeeper?.files else { return alarms }
     if let problem = files.problem { alarms.append("the earlier certificates and rules stay in force: \(problem)") }
     for (file, expiry) in files.current.expiries where expiry < now + Self.warningSeconds {

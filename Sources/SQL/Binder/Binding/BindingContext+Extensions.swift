@@ -45,6 +45,17 @@ extension BindingContext {
     }
   }
 
+  /// - Throws: 0A000 for a type that PostGIS has, and Apus has not.
+  func requireNoRefusedType(_ syntax: TypeNameSyntax) throws(SQLError) {
+    guard let name = syntax.names.last, ["geometry_dump", "valid_detail", "box2df", "gidx"].contains(name),
+      extensionType(named: syntax.names.dropLast() + ["geometry"]) != nil
+    else { return }
+    throw .unsupported("the type \(name)", at: syntax.location)
+  }
+
+  /// PostGIS's operators for three and four dimensions, and for trajectories.
+  private static let refusedShapeOperators: Set = ["&/&", "<<->>", "<<@", "@>>", "@@", "|=|", "~==", "~~", "~~="]
+
   /// Whether a call means a function of an extension that yields rows.
   package func yieldsRowsOfExtension(_ call: FunctionCallSyntax) -> Bool {
     FunctionCatalog.extensionFunctions(named: call.name.last ?? "").contains(where: \.returnsSet) && isOfExtension(call)
@@ -61,6 +72,9 @@ extension BindingContext {
         Extension.owning(function.rawValue).map { catalog.installed(extension: $0.name) != nil } ?? true
       }
     } catch {
+      if Self.refusedShapeOperators.contains(plain), left?.kind == .geometry || right.kind == .geometry {
+        throw .unsupported("the operator \(plain) of geometries", at: location)
+      }
       throw error.at(location)
     }
     let owner = call.function.flatMap { Extension.owning($0.rawValue) }

@@ -83,6 +83,7 @@ extension BindingContext {
   /// A type that a value in a query can have.
   package func valueType(_ syntax: TypeNameSyntax) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
     let own = ownType(named: syntax.names)
+    if own == nil { try requireNoRefusedType(syntax) }
     var isMultirange = false
     let type = try ExpressionBinder.type(syntax, isOwn: own != nil) { names in
       if let own { return own.domain?.type ?? (own.hasOwnType ? SQLType(own.ownType) : rowType(of: own)) }

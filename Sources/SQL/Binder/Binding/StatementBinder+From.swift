@@ -137,6 +137,9 @@ extension StatementBinder {
       try scope.rename(relation.columnAliases, at: relation.location)
       return (.common(table), scope)
     }
+    if context.facts.testsGivenRows, relation.alias == GivenRows.alias, !isTarget, !context.isStored {
+      return try bindGivenRows(of: relation)
+    }
     if !isTarget { try context.requireAttachedRows(of: relation) }
     switch try context.relation(relation) {
     case .table(let table):

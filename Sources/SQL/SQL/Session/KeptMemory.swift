@@ -10,6 +10,8 @@ struct PreparedStatements {
   /// Apart from the statements, which texts with different comments share.
   private var comments: TextMap<TraceComment> = [:]
   private(set) var bytes = 0
+  /// How often a statement with a name was added or removed.
+  private(set) var namedChangeCount = 0
 
   var count: Int { statements.count }
 
@@ -27,6 +29,7 @@ struct PreparedStatements {
     set {
       let before = statements.removeValue(forKey: name)
       statements[name] = newValue
+      if !name.isEmpty { namedChangeCount += 1 }
       bytes += (newValue?.sizeEstimate ?? 0) - (before?.sizeEstimate ?? 0)
       if newValue == nil { self[commentOf: name] = nil }
     }
@@ -42,7 +45,10 @@ struct PreparedStatements {
     }
   }
 
-  mutating func removeAll() { (statements, comments, bytes) = ([:], [:], 0) }
+  mutating func removeAll() {
+    (statements, comments, bytes) = ([:], [:], 0)
+    namedChangeCount += 1
+  }
 }
 
 extension CachedStatement {

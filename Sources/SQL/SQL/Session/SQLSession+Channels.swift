@@ -64,6 +64,7 @@ extension SQLSession {
     defer { turn?.end() }
     if changes.isEmpty { return }
     if !changes.listening.isEmpty {
+      hasListened = true
       registry.listen(facts.processID, in: channelDatabase) { channels in
         for change in changes.listening {
           switch change {

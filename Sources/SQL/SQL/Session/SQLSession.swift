@@ -85,6 +85,8 @@ package actor SQLSession: Session, LoopActor {
   var temporarySchema: String?
   /// Whether it may own a replication slot.
   var usesSlots = false
+  /// Whether it may listen to a channel.
+  var hasListened = false
   /// Nil once a transaction has committed with it.
   var commitGuard: CommitGuard?
   /// As it was last sent to a home.
@@ -138,7 +140,10 @@ package actor SQLSession: Session, LoopActor {
 
   package func reportedSettings() -> [(name: String, value: String)] { settings.reported }
 
-  package func attach(_ client: SessionClient) { registry.attach(client, to: facts.processID) }
+  package func attach(_ client: SessionClient) {
+    if let claims = client.claims { settings.start(claims: claims) }
+    registry.attach(client, to: facts.processID)
+  }
 
   package nonisolated func cancel() { running.cancel(.userRequest) }
 

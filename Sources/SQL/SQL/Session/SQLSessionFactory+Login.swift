@@ -24,7 +24,9 @@ extension SQLSessionFactory {
     facts.loginRole = object.id
     // The owners of many tables cannot log in.
     if facts.expiringTable != nil { return }
-    guard role.canLogin else { throw SQLError("28000", "role \"\(facts.user)\" is not permitted to log in") }
+    guard role.canLogin || facts.servesBearers else {
+      throw SQLError("28000", "role \"\(facts.user)\" is not permitted to log in")
+    }
     if role.isSuperuser { return }
     guard facts.rights(of: object.id, in: catalog).has(.connect, on: database) else {
       throw SQLError(

@@ -78,6 +78,9 @@ package struct SQLSessionFactory: SessionFactory {
   package var makesSubscribers = false
   /// Whether its sessions only watch the cluster (`SessionFacts.isObserver`).
   package var makesObservers = false
+  /// As `SessionFacts.servesBearers` and `testsGivenRows`.
+  package var servesBearers = false
+  package var testsGivenRows = false
   private var expiringTable: TableID?
   private var author = StatementAuthor.client
 
@@ -88,11 +91,17 @@ package struct SQLSessionFactory: SessionFactory {
     return factory
   }
 
-  /// For jobs and expiry: a name that is no role's gets no session.
+  /// For jobs and expiry.
   package func forUpkeep(expiring table: TableID?) -> SQLSessionFactory {
+    var factory = forKnownRoles()
+    factory.expiringTable = table
+    return factory
+  }
+
+  /// A name that is no role's gets no session, also in a cluster without security.
+  package func forKnownRoles() -> SQLSessionFactory {
     var factory = self
     factory.limits.trustsAnyName = false
-    factory.expiringTable = table
     return factory
   }
 
@@ -200,6 +209,8 @@ package struct SQLSessionFactory: SessionFactory {
       user: user, database: database, processID: processID, clusterDatabases: limits.databases.sorted(),
       nodeStart: start)
     (facts.isSubscriber, facts.isObserver) = (makesSubscribers, makesObservers)
+    facts.servesBearers = servesBearers
+    facts.testsGivenRows = testsGivenRows
     facts.expiringTable = expiringTable
     facts.author = author
     try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
@@ -219,11 +230,11 @@ package struct SQLSessionFactory: SessionFactory {
     }
     let initial = try self.settings(of: facts, given: given, limits: limits, in: dataPlane.catalog)
     let admission = scheduler.map { SessionAdmission(to: facts.record(ofDatabase: database), by: $0, on: loop) }
+    // The plans of Apus's own statements call functions in another way, those of expiry pass over policies, and given rows replace a table.
+    let hasOwnPlans = facts.author == .apus || testsGivenRows
     return SQLSession(
-      dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial,
-      facts: facts,
-      // The plans of Apus's own statements call functions in another way, and those of expiry pass over policies.
-      registry: registry, sharedPlans: facts.author == .apus ? SharedPlans(bytesMax: 1 << 20) : sharedPlans,
-      loop: loop, admission: admission)
+      dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial, facts: facts,
+      registry: registry, sharedPlans: hasOwnPlans ? SharedPlans(bytesMax: 1 << 20) : sharedPlans, loop: loop,
+      admission: admission)
   }
 }

@@ -129,16 +129,24 @@ extension StatementBinder {
     -> RowSource
   {
     if rules.isEmpty { return source }
+    var plan = try barrier(over: source, table.columns.map { ResultColumn(name: $0.name, type: $0.type) }, by: rules)
+    plan.securedTable = table.partition == nil ? table : nil
+    return .subquery(plan)
+  }
+
+  /// - Parameter columns: those of the source, which begin with those of the rules' table.
+  mutating func barrier(over source: RowSource, _ columns: [ResultColumn], by rules: [RowRule]) throws(SQLError)
+    -> SelectPlan
+  {
     let around = subqueries
     subqueries = []
     defer { subqueries = around }
     var conditions: [Expression] = []
     for rule in rules { conditions += try bind(rule).conjuncts }
-    var plan = SelectPlan(allOf: source, table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
+    var plan = SelectPlan(allOf: source, columns)
     (plan.filter, plan.subqueries) = (Expression.conjunction(conditions), subqueries ?? [])
     plan.isBarrier = true
-    plan.securedTable = table.partition == nil ? table : nil
-    return .subquery(plan)
+    return plan
   }
 
   /// The rows of an entry of FROM that the role may see.

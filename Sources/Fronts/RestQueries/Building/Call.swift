@@ -1,0 +1,101 @@
+import Schema
+import Values
+
+/// The call of a function by `/rpc/NAME`. The names of its arguments choose among functions of one name.
+struct Call {
+  private let shape: Shape
+  private let text: StatementText
+  private let function: FunctionDescriptor
+  private let names: [String]
+  /// Whether its only parameter has no name, and takes the whole body.
+  private let takesBody: Bool
+
+  init(_ shape: Shape, in text: StatementText) throws(RestError) {
+    self.shape = shape
+    self.text = text
+    let target = shape.target
+    guard shape.method == .get || shape.method == .post else {
+      throw RestError(405, "PGRST101", "Cannot use the \("\(shape.method)".uppercased()) method on RPC")
+    }
+    let names = shape.groups.first?.names ?? shape.arguments.map(\.name)
+    let all = text.catalog.functions(named: target.name, in: target.schema)
+    var fitting = all.filter { function in
+      names.allSatisfy { name in !name.isEmpty && function.parameters.contains { $0.name == name } }
+        && function.parameters.allSatisfy { $0.defaultValue != nil || names.contains($0.name) }
+    }
+    takesBody = fitting.isEmpty && shape.method == .post
+    if takesBody {
+      fitting = all.filter {
+        $0.parameters.count == 1 && $0.parameters[0].name.isEmpty
+          && [.json, .jsonb].contains($0.parameters[0].type.kind)
+      }
+    }
+    let call =
+      "\(target.schema).\(target.name)" + (names.isEmpty ? " without parameters" : "(\(names.joined(separator: ", ")))")
+    guard let function = fitting.first else {
+      throw RestError(404, "PGRST202", "Could not find the function \(call) in the schema cache")
+    }
+    guard fitting.count == 1 else {
+      throw RestError(
+        300, "PGRST203", "Could not choose the best candidate function for \(call)",
+        hint: "Rename the parameters of these functions, or the functions.")
+    }
+    self.function = function
+    self.names = names
+  }
+
+  func source() throws(RestError) -> RestStatement.Source {
+    let (arguments, body) = try self.arguments()
+    let call = "\(Relation.sql(schema: text.schema, name: function.name))(\(arguments.joined(separator: ", ")))"
+    var source = RestStatement.Source(isReadOnly: shape.method == .get || function.volatility != .volatile)
+    let rows = text.catalog.rows(of: function, in: text.schema)
+    guard rows != nil || function.returnsSet else {
+      guard shape.clauses.allSatisfy(\.isOfPage), shape.selection == [.all] else {
+        throw RestError(400, "42809", "function \(function.name) returns no rows to filter or to select from")
+      }
+      source.form = function.result.kind == .void ? .nothing : .value
+      source.sql = "SELECT \(call)" + (body.map { " FROM \($0)" } ?? "")
+      return source
+    }
+    let single = Relation.Column(name: function.name, type: function.result, declared: function.declaredResult)
+    let relation = rows ?? Relation(schema: text.schema, name: function.name, columns: [single])
+    let from = (body.map { "\($0), LATERAL " } ?? "") + "\(call) AS f\(Level.columnList(of: relation))"
+    source.form = rows == nil ? .values : function.returnsSet ? .rows : .row
+    source.common = ["called AS (SELECT f.* FROM \(from))"]
+    source.level = try Level(relation, from: "called", shape.selection, shape.clauses, in: text)
+    return source
+  }
+
+  /// - Returns: also the entry of FROM that reads them from the body.
+  private func arguments() throws(RestError) -> ([String], body: String?) {
+    func type(of parameter: FunctionDescriptor.Parameter) -> String {
+      text.catalog.typeName(parameter.type, declared: parameter.declared)
+    }
+    if takesBody { return (["\(try text.parameter(0))::\(type(of: function.parameters[0]))"], nil) }
+    var arguments: [String] = []
+    var definitions: [String] = []
+    for (place, parameter) in function.parameters.enumerated() where names.contains(parameter.name) {
+      let name = SQLText.quotedIdentifier(parameter.name)
+      let isVariadic = function.isVariadic && place == function.parameters.count - 1
+      var value = "body.\(name)"
+      if let given = shape.arguments.first(where: { $0.name == parameter.name }) {
+        value = "\(try text.parameter(isVariadic ? given.list : given.value))::\(type(of: parameter))"
+      } else {
+        definitions.append("\(name) \(type(of: parameter))")
+      }
+      arguments.append("\(isVariadic ? "VARIADIC " : "")\(name) => \(value)")
+    }
+    guard !definitions.isEmpty else { return (arguments, nil) }
+    let record = "pg_catalog.json_to_record(\(try text.parameter(0))::json)"
+    return (arguments, "\(record) AS body(\(definitions.joined(separator: ", ")))")
+  }
+}
+
+extension Clause {
+  fileprivate var isOfPage: Bool {
+    switch kind {
+    case .limit, .offset: path.isEmpty
+    case .filter, .order: false
+    }
+  }
+}

@@ -1,0 +1,74 @@
+import Binder
+import Schema
+import Values
+
+/// The filter of a subscription to changes, as `room=eq.7,author=neq.bot`.
+package struct ChangeFilter: Hashable, Sendable {
+  fileprivate var conditions: [Condition] = []
+  fileprivate var values: [ArraySlice<UInt8>] = []
+
+  package init(_ text: String) throws(RestError) {
+    if text.isEmpty { return }
+    var reader = ConditionReader(values: [], separator: "=")
+    var scanner = Scanner(Array(text.utf8)[...], of: "filter")
+    conditions = try reader.list(&scanner)
+    try scanner.expectEnd()
+    values = reader.values
+  }
+
+  /// Equal for filters that differ only in their values.
+  package struct Form: Hashable, Sendable {
+    fileprivate var conditions: [Condition]
+  }
+
+  package var isEmpty: Bool { conditions.isEmpty }
+
+  package var form: Form { Form(conditions: conditions) }
+}
+
+/// The query that tells which of some changed rows a subscriber gets: those that its role could select, and that pass its filter.
+package final class RowTest: Sendable {
+  package let sql: String
+  private let parameters: [RestStatement.Parameter]
+
+  package init(of table: TableDescriptor, filter: ChangeFilter.Form, in catalog: APICatalog) throws(RestError) {
+    let text = StatementText(catalog: catalog, schema: table.schema)
+    let entry = try Entry(catalog.relation(table), in: text, alias: SQLText.quotedIdentifier(GivenRows.alias))
+    // Subscribers with other claims share the answer, so a filter must not call a function that could read these.
+    if let name = filter.conditions.flatMap(\.fieldNames).first(where: { entry.relation.column(named: $0) == nil }) {
+      throw entry.relation.missing(column: name)
+    }
+    let number = entry.column(GivenRows.number)
+    // `GivenRows` reads the first parameter, and a statement has only those that its text names.
+    var sql =
+      "SELECT \(number) FROM \(entry.relation.sql) AS \(entry.alias) WHERE \(try text.parameter(-1))::jsonb IS NOT NULL"
+    if !filter.conditions.isEmpty {
+      sql += " AND (\(number) > \(try text.parameter(-2)) OR \(try entry.sql(of: .all(filter.conditions))))"
+    }
+    self.sql = sql
+    parameters = text.parameters
+  }
+
+  /// - Parameters:
+  ///   - rows: as `GivenRows` wants them.
+  ///   - filteredCount: the filter applies to so many of the first rows.
+  package func parameters(rows: ArraySlice<UInt8>, filteredCount: Int, _ filter: ChangeFilter) -> [ArraySlice<UInt8>?] {
+    parameters.map { parameter in
+      switch parameter {
+      case .value(-1): rows
+      case .value(-2): Array("\(filteredCount)".utf8)[...]
+      default: parameter.text(filter.values)
+      }
+    }
+  }
+}
+
+extension Condition {
+  fileprivate var fieldNames: [String] {
+    switch self {
+    case .test(let field, _): [field.name]
+    case .not(let inner): inner.fieldNames
+    case .all(let parts), .any(let parts): parts.flatMap(\.fieldNames)
+    }
+  }
+}

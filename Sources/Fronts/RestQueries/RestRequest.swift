@@ -1,0 +1,58 @@
+import Values
+
+/// A request to `/rest/v1`, taken apart into its shape and its values. Requests of one shape share a prepared statement.
+package struct RestRequest: Sendable {
+  package enum Method: Hashable, Sendable { case get, post, patch, delete }
+
+  package var shape: Shape
+  /// The shape refers to them by their places. The body, where there is one, is the first.
+  package var values: [ArraySlice<UInt8>] = []
+  /// The first row of the answer.
+  package private(set) var offset = 0
+
+  package static let embeddingDepthMax = 8
+  package static let conditionDepthMax = 16
+  /// Of selected columns, filters and orderings together.
+  package static let partsMax = 2_000
+
+  /// - Parameters:
+  ///   - query: what follows the `?` of the address.
+  ///   - range: the header of that name.
+  package init(
+    _ method: Method, _ target: Target, query: ArraySlice<UInt8>, range: String? = nil, body: [UInt8] = [],
+    preferences: Preferences = Preferences()
+  ) throws(RestError) {
+    shape = Shape(method: method, target: target)
+    shape.counts = preferences.counts || preferences.affectedMax != nil
+    shape.returnsRows = method == .get || target.isFunction || preferences.wantsRows
+    let hasBody = method == .post || method == .patch
+    if hasBody { values.append([]) }
+    var reader = ClauseReader(values: values, takesArguments: target.isFunction && method == .get)
+    for parameter in try QueryString.parameters(in: query) { try reader.read(parameter, into: &shape) }
+    if method == .get, let range { try reader.limit(to: range) }
+    offset = reader.finish(&shape)
+    values = reader.values
+    if hasBody { try take(Payload(body, for: shape, usesDefaults: preferences.usesDefaults)) }
+    if method == .post, !target.isFunction { shape.resolution = preferences.resolution }
+  }
+
+  private mutating func take(_ payload: Payload) {
+    shape.groups = []
+    for (place, group) in payload.groups.enumerated() {
+      shape.groups.append(Shape.Group(names: group.names, value: place == 0 ? 0 : values.count))
+      if place == 0 { values[0] = group.json[...] } else { values.append(group.json[...]) }
+    }
+  }
+}
+
+package struct Target: Hashable, Sendable {
+  package var schema: String
+  package var name: String
+  package var isFunction: Bool
+
+  package init(schema: String, name: String, isFunction: Bool = false) {
+    self.schema = schema
+    self.name = name
+    self.isFunction = isFunction
+  }
+}

@@ -1,0 +1,116 @@
+/// All of a request that decides its SQL. An `Int` in it is the place of one of the request's values.
+package struct Shape: Hashable, Sendable {
+  /// Objects of the body that give the same names.
+  struct Group: Hashable, Sendable {
+    var names: [String]
+    var value: Int
+  }
+
+  /// An argument of a function in the address. A name may come several times.
+  struct Argument: Hashable, Sendable {
+    var name: String
+    var value: Int
+    /// All its values as an array, for a variadic parameter.
+    var list: Int
+  }
+
+  package var method: RestRequest.Method
+  package var target: Target
+  var selection: [Selected] = [.all]
+  var clauses: [Clause] = []
+  var arguments: [Argument] = []
+  /// The parameter `columns`.
+  var columns: [String]?
+  var groups: [Group] = []
+  var conflictColumns: [String]?
+  var resolution: Preferences.Resolution?
+  var counts = false
+  var returnsRows = true
+
+  init(method: RestRequest.Method, target: Target) {
+    self.method = method
+    self.target = target
+  }
+}
+
+/// A column, or a part of its JSON.
+struct Field: Hashable, Sendable {
+  struct Step: Hashable, Sendable {
+    /// `->>` and not `->`.
+    var yieldsText: Bool
+    var key: String
+    var isIndex: Bool
+  }
+
+  var name: String
+  var path: [Step] = []
+
+  /// What an answer calls it.
+  var label: String { path.last { !$0.isIndex }?.key ?? name }
+}
+
+/// An element of `select`.
+enum Selected: Hashable, Sendable {
+  struct Value: Hashable, Sendable {
+    var alias: String?
+    /// Nil for `count()`.
+    var field: Field?
+    var cast: String?
+    var aggregate: Aggregate?
+    var aggregateCast: String?
+  }
+
+  struct Embedding: Hashable, Sendable {
+    var alias: String?
+    var name: String
+    var hint: String?
+    var isInner = false
+    /// Whether its columns go into the object around it.
+    var isSpread = false
+    var selection: [Selected] = []
+  }
+
+  enum Aggregate: String { case count, sum, avg, min, max }
+
+  case all
+  case value(Value)
+  case embedding(Embedding)
+}
+
+/// A parameter that applies to the rows of the target, or to those of an embedding.
+struct Clause: Hashable, Sendable {
+  enum Kind: Hashable, Sendable {
+    case filter(Condition)
+    case order([Ordering])
+    case limit(Int)
+    case offset(Int)
+  }
+
+  /// The embeddings that lead to these rows.
+  var path: [String]
+  var kind: Kind
+}
+
+indirect enum Condition: Hashable, Sendable {
+  case test(Field, Test)
+  case not(Condition)
+  case all([Condition])
+  case any([Condition])
+}
+
+enum Test: Hashable, Sendable {
+  /// With SQL's operator, and `ANY` or `ALL`.
+  case compare(String, quantifier: String?, Int)
+  /// With SQL's words behind `IS`.
+  case `is`(String)
+  /// With the function that makes the query.
+  case search(String, configuration: Int?, Int)
+}
+
+struct Ordering: Hashable, Sendable {
+  /// Set where the field is of an embedded row.
+  var embedding: String?
+  var field: Field
+  var isDescending = false
+  var hasNullsFirst: Bool?
+}

@@ -1,0 +1,217 @@
+import DequeModule
+import NIOCore
+import NIOHTTP1
+import NIOWebSocket
+import PostgresWire
+import RestQueries
+import Runtime
+import Security
+import Values
+
+/// Gathers the requests of one connection. Its task answers them in order.
+final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unchecked Sendable {
+  // `@unchecked`: only the channel's loop uses it.
+  typealias InboundIn = HTTPServerRequestPart
+
+  private let channel: any Channel
+  private let router: Router
+  private let tls: TLSHandler?
+  private let meter: InputMeter
+  private let decoder = ByteToMessageHandler(HTTPRequestDecoder(leftOverBytesStrategy: .forwardBytes))
+  private let encoder = HTTPResponseEncoder()
+  private let cancellation = Cancellation()
+  private lazy var peer = Peer(
+    address: ClientAddress(channel.remoteAddress), port: channel.remoteAddress?.port.flatMap { UInt16(exactly: $0) },
+    tls: tls?.session?.facts)
+
+  private var head: HTTPRequestHead?
+  private var fields = HeaderFields([:])
+  private var body: [UInt8] = []
+  /// A refusal is the last one.
+  private var queue: Deque<Result<Request, RestError>> = []
+  private var idleTask: UnsafeContinuation<Void, Never>?
+  private var takesInput = true
+  private var isReading = true
+  /// When the connection has waited too long for the client or for a statement, in monotonic nanoseconds.
+  private var deadline: UInt64 = 0
+
+  static func serve(_ channel: any Channel, by router: Router) throws {
+    let connection = HTTPConnection(channel, router)
+    let stages: [(any ChannelHandler)?] = [
+      connection.tls, connection.meter, connection.encoder, connection.decoder, connection,
+    ]
+    try channel.pipeline.syncOperations.addHandlers(stages.compactMap { $0 })
+    router.loop.spawn { await connection.run() }
+  }
+
+  private init(_ channel: any Channel, _ router: Router) {
+    self.channel = channel
+    self.router = router
+    let gatekeeper = router.services.logins.gatekeeper
+    tls = gatekeeper.files == nil ? nil : TLSHandler(server: { gatekeeper.accept(.http) })
+    meter = InputMeter(of: router.services.memory)
+  }
+
+  // MARK: Input
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    guard takesInput else { return }
+    switch unwrapInboundIn(data) {
+    case .head(let head):
+      self.head = head
+      if !fields.areThose(of: head.headers) { fields = HeaderFields(head.headers) }
+      if idleTask != nil { allow(seconds: Limits.requestSeconds) }
+      guard fields.contentLength ?? 0 <= Limits.bodyBytes else { return refuse(Self.tooLarge) }
+      if fields.expectsContinue, idleTask != nil {
+        let interim = HTTPResponseHead(version: .http1_1, status: .continue)
+        channel.writeAndFlush(HTTPServerResponsePart.head(interim), promise: nil)
+      }
+    case .body(let part):
+      guard body.count + part.readableBytes <= Limits.bodyBytes else { return refuse(Self.tooLarge) }
+      body += part.readableBytesView
+    case .end:
+      guard let head = head.take() else { return }
+      enqueue(.success(Request(head, fields, body: exchange(&body, with: []), from: peer, cancellation)))
+    }
+  }
+
+  private static let tooLarge = RestError(413, "54000", "the body has more than \(Limits.bodyBytes >> 20) MiB")
+
+  private func refuse(_ error: RestError) {
+    takesInput = false
+    body = []
+    enqueue(.failure(error))
+  }
+
+  private func enqueue(_ request: Result<Request, RestError>) {
+    queue.append(request)
+    if queue.count > 1 { setReading(false) }
+    idleTask.take()?.resume()
+  }
+
+  private func setReading(_ isOn: Bool) {
+    guard exchange(&isReading, with: isOn) != isOn else { return }
+    // Fails only on a closed channel, which does not read either.
+    try? channel.syncOptions?.setOption(.autoRead, value: isOn)
+  }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    switch error {
+    case _ where !takesInput: break
+    case HTTPParserError.headerOverflow: refuse(RestError(431, "54000", "the address and the headers are too long"))
+    case is HTTPParserError: refuse(RestError(400, "PGRST100", "the request is not HTTP/1.1: \(error)"))
+    case is InputMeter.NoMemory: refuse(RestError(503, "53200", "requests take too much of the node's memory"))
+    case is SecurityError:
+      let fields = ["address": "\(channel.remoteAddress?.ipAddress ?? "")", "port": "api", "reason": "\(error)"]
+      router.services.logins.gatekeeper.audit.refused("tls", fields.mapValues { "\($0)" })
+      channel.close(promise: nil)
+    default: channel.close(promise: nil)
+    }
+  }
+
+  func channelInactive(context: ChannelHandlerContext) {
+    takesInput = false
+    queue = []
+    cancellation.cancel()
+    idleTask.take()?.resume()
+  }
+
+  // MARK: Answers
+
+  private func allow(seconds: UInt64) { deadline = router.services.now + seconds * 1_000_000_000 }
+
+  private func run() async {
+    let watch = channel.eventLoop.scheduleRepeatedTask(initialDelay: .seconds(5), delay: .seconds(5)) { [self] _ in
+      guard router.services.now > deadline else { return }
+      // A cancelled statement still has an answer.
+      if !cancellation.isWatching || cancellation.isCancelled { channel.close(promise: nil) }
+      cancellation.cancel()
+    }
+    defer { watch.cancel() }
+    while let next = await nextRequest() {
+      allow(seconds: Limits.requestSeconds)
+      guard case .success(let request) = next else {
+        if case .failure(let error) = next { await sendLast(Response(error), to: nil) }
+        return
+      }
+      var response = await router.respond(to: request)
+      if queue.isEmpty, head == nil { meter.reset() }
+      if let upgrade = response.upgrade {
+        if await becomeWebSocket(for: request.head, upgrade) { return }
+        response = Response(RestError(400, "PGRST100", "this address takes only the handshake of a WebSocket"))
+      }
+      // The decoder reads nothing behind a request for an upgrade.
+      guard request.head.isKeepAlive, !request.fields.wantsUpgrade, !cancellation.isCancelled else {
+        return await sendLast(response, to: request.head)
+      }
+      await send(response, to: request.head)
+    }
+  }
+
+  private func nextRequest() async -> Result<Request, RestError>? {
+    if queue.isEmpty, takesInput {
+      setReading(true)
+      allow(seconds: head == nil ? Limits.idleSeconds : Limits.requestSeconds)
+      await withUnsafeContinuation { idleTask = $0 }
+    }
+    return queue.popFirst()
+  }
+
+  /// Returns when the client has room for another answer.
+  private func send(_ response: Response, to request: HTTPRequestHead?, waits: Bool = false) async {
+    var headers = response.headers
+    if response.status != 204 { headers.add(name: "Content-Length", value: String(response.body.count)) }
+    headers.add(name: "Cache-Control", value: "no-store")
+    if request?.version == .http1_0, !waits { headers.add(name: "Connection", value: "keep-alive") }
+    let head = HTTPResponseHead(
+      version: .http1_1, status: HTTPResponseStatus(statusCode: response.status), headers: headers)
+    let pipeline = channel.pipeline.syncOperations
+    pipeline.write(NIOAny(HTTPServerResponsePart.head(head)), promise: nil)
+    if !response.body.isEmpty, request?.method != .HEAD {
+      pipeline.write(NIOAny(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer(bytes: response.body)))), promise: nil)
+    }
+    pipeline.writeAndFlush(NIOAny(HTTPServerResponsePart.end(nil)), promise: nil)
+    guard waits || !channel.isWritable else { return }
+    let unsent = MemoryShare(of: router.services.memory)
+    guard unsent.holds(response.body.count) else { return channel.close(promise: nil) }
+    allow(seconds: Limits.requestSeconds)
+    // A client that has gone is noticed by `channelInactive`.
+    try? await channel.writeAndFlush(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer()))).get()
+    unsent.hold(0)
+  }
+
+  private func sendLast(_ response: Response, to request: HTTPRequestHead?) async {
+    takesInput = false
+    var last = response
+    last.headers.add(name: "Connection", value: "close")
+    await send(last, to: request, waits: true)
+    guard request == nil else { return channel.close(promise: nil) }
+    // The client may still be sending. To close now would reset the connection before it has read the refusal.
+    meter.discardsInput = true
+    setReading(true)
+    channel.eventLoop.scheduleTask(in: .seconds(5)) { [channel] in channel.close(promise: nil) }
+  }
+
+  /// - Returns: false where the request is no handshake.
+  private func becomeWebSocket(for request: HTTPRequestHead, _ upgrade: Response.Upgrade) async -> Bool {
+    let handshake = NIOWebSocketServerUpgrader(
+      shouldUpgrade: { channel, _ in channel.eventLoop.makeSucceededFuture([:]) },
+      upgradePipelineHandler: { channel, _ in channel.eventLoop.makeSucceededVoidFuture() })
+    guard request.method == .GET, fields["upgrade"]?.lowercased() == "websocket", queue.isEmpty,
+      var headers = try? await handshake.buildUpgradeResponse(
+        channel: channel, upgradeRequest: request, initialResponseHeaders: [:]
+      ).get()
+    else { return false }
+    guard channel.isActive else { return true }
+    headers.replaceOrAdd(name: "Connection", value: "upgrade")
+    let head = HTTPResponseHead(version: .http1_1, status: .switchingProtocols, headers: headers)
+    let pipeline = channel.pipeline.syncOperations
+    pipeline.write(NIOAny(HTTPServerResponsePart.head(head)), promise: nil)
+    pipeline.writeAndFlush(NIOAny(HTTPServerResponsePart.end(nil)), promise: nil)
+    pipeline.removeHandler(encoder, promise: nil)
+    pipeline.removeHandler(self, promise: nil)
+    WebSocket.serve(channel, upgrade, meter: meter)
+    pipeline.removeHandler(decoder, promise: nil)
+    return true
+  }
+}

@@ -1,0 +1,67 @@
+import Changes
+import Keys
+import Schema
+import SessionState
+import Values
+
+/// The messages of one batch of changes. Subscribers that see the same columns of a change share its text.
+struct Messages {
+  private struct View: Hashable {
+    var table: Int
+    var role: RoleID
+    var selection: [String]?
+  }
+
+  private struct Key: Hashable {
+    var view: Int
+    var place: Int
+    var showsOld: Bool
+  }
+
+  private let batch: [RowChange]
+  private let tables: [TableBatch]
+  private let catalog: CatalogSnapshot
+  private let facts: SessionFacts
+  private var views: [View: (number: Int, columns: [ChangedTable.Column])] = [:]
+  private var texts: [Key: [UInt8]] = [:]
+
+  init(of batch: [RowChange], _ tables: [TableBatch], in catalog: CatalogSnapshot, facts: SessionFacts) {
+    self.batch = batch
+    self.tables = tables
+    self.catalog = catalog
+    self.facts = facts
+  }
+
+  /// - Parameters:
+  ///   - numbers: those of the table's rows that the subscriber may get.
+  ///   - start: it has the earlier transactions already.
+  /// - Returns: with their places in the batch.
+  mutating func all(
+    for binding: Binding, of role: RoleID, table: Int, passing numbers: Set<Int>, from start: StreamPosition
+  )
+    throws(SQLError) -> [(place: Int, binding: Int, data: [UInt8])]
+  {
+    if numbers.isEmpty { return [] }
+    let view = view(View(table: table, role: role, selection: binding.columns))
+    if view.columns.isEmpty { return [] }
+    var found: [(place: Int, binding: Int, data: [UInt8])] = []
+    for (index, place) in tables[table].places.enumerated() where numbers.contains(index + 1) {
+      let change = batch[place]
+      guard binding.kind ?? change.kind == change.kind, change.transaction.commit >= start else { continue }
+      let key = Key(
+        view: view.number, place: place, showsOld: tables[table].oldNumbers[place].map(numbers.contains) ?? true)
+      if texts[key] == nil { texts[key] = try change.data(with: view.columns, showsOld: key.showsOld) }
+      found.append((place, binding.id, texts[key] ?? []))
+    }
+    return found
+  }
+
+  private mutating func view(_ view: View) -> (number: Int, columns: [ChangedTable.Column]) {
+    if let known = views[view] { return known }
+    let allowed = tables[view.table].columns(for: facts.rights(of: view.role, in: catalog))
+    // A delete names its row by the key, also where the client has not selected that.
+    let made = (views.count, allowed.filter { view.selection?.contains($0.name) ?? true || $0.isInPrimaryKey })
+    views[view] = made
+    return made
+  }
+}

@@ -1,0 +1,214 @@
+import Changes
+import Keys
+import RestQueries
+import Runtime
+import Schema
+import SessionState
+import Tokens
+import Values
+
+/// Decides which changed rows and columns each subscriber gets, by queries under its own role and claims.
+final class Visibility: @unchecked Sendable {
+  // `@unchecked`: only the pool's loop uses the variables.
+
+  /// Subscribers with the same question share one query.
+  private struct Question: Hashable {
+    var table: Int
+    var role: RoleID
+    /// Nil where no policy applies.
+    var token: ObjectIdentifier?
+    var filter: ChangeFilter
+  }
+
+  /// A binding that covers a table of the batch.
+  private struct Interest {
+    var binding: Binding
+    var table: Int
+    var question: Int
+  }
+
+  private struct TestKey: Hashable {
+    var table: TableID
+    var filter: ChangeFilter.Form
+  }
+
+  private let services: APIServices
+  private let pool: SessionPool
+  private var tests: [TestKey: RowTest] = [:]
+  private var watch = CatalogWatch()
+
+  /// So many queries run at a time, as a policy may wait for other nodes.
+  private static let width = 8
+  private static let testsMax = 1_000
+
+  init(_ services: APIServices) {
+    self.services = services
+    pool = SessionPool(on: services.node.runtime.loops[services.node.runtime.loops.count - 1], services)
+  }
+
+  func stop() async { await pool.loop.spawn { await self.pool.stop() }.value }
+
+  // MARK: At a join
+
+  /// - Throws: where a binding could never get a change.
+  func check(_ request: JoinRequest, for caller: Caller) async throws(SQLError) {
+    try await pool.loop.compute { [self] () throws(SQLError) in
+      let catalog = services.catalog
+      let published = try PublishedTables(in: catalog, rights: services.facts.rights(of: caller.roleID, in: catalog))
+      for binding in request.bindings {
+        guard let table = try published.check(binding, since: request.since?.time) else { continue }
+        _ = try await passing(Array("[]".utf8)[...], filteredCount: 0, of: table, binding.filter, for: caller)
+      }
+    }
+  }
+
+  // MARK: For a batch
+
+  func deliveries(of batch: [RowChange], to members: [ChangeFeed.Member]) async -> [(RealtimeChannel, Delivery)] {
+    do throws(SQLError) {
+      return try await pool.loop.compute { [self] () throws(SQLError) in try await decide(batch, members) }
+    } catch {
+      return members.map { ($0.channel, Delivery(failure: error)) }
+    }
+  }
+
+  private func decide(_ batch: [RowChange], _ members: [ChangeFeed.Member]) async throws(SQLError)
+    -> [(RealtimeChannel, Delivery)]
+  {
+    try await services.logins.requireCurrentRoles()
+    var catalog = services.catalog
+    let facts = services.facts
+    let tables = Dictionary(grouping: batch.indices) { ObjectIdentifier(batch[$0].table) }.values.compactMap {
+      TableBatch($0, of: batch, in: catalog)
+    }
+    var results: [(RealtimeChannel, Delivery)] = []
+    var numbers: [Question: Int] = [:]
+    var questions: [(Question, Caller)] = []
+    var audience: [(member: ChangeFeed.Member, role: RoleID, interests: [Interest])] = []
+    for member in members where member.start <= batch[batch.count - 1].transaction.commit {
+      var caller: Caller?
+      var interests: [Interest] = []
+      do throws(SQLError) {
+        for (place, table) in tables.enumerated() {
+          for binding in member.channel.request.bindings
+          where binding.covers(schema: table.changed.schema, table: table.changed.name)
+            && table.places.contains(where: { binding.kind ?? batch[$0].kind == batch[$0].kind })
+          {
+            let known = if let caller { caller } else { try member.channel.caller() }
+            caller = known
+            let question = Question(
+              table: place, role: known.roleID,
+              token: table.table.traits.hasRowSecurity ? known.token.map(ObjectIdentifier.init) : nil,
+              filter: binding.filter)
+            let number = numbers[question] ?? questions.count
+            if number == questions.count {
+              numbers[question] = number
+              questions.append((question, known))
+            }
+            interests.append(Interest(binding: binding, table: place, question: number))
+          }
+        }
+      } catch {
+        results.append((member.channel, Delivery(failure: error)))
+        continue
+      }
+      if let caller { audience.append((member, caller.roleID, interests)) }
+    }
+    let answers = await answers(to: questions, about: tables)
+
+    // The queries may have seen other columns or policies than `tables` has.
+    try await services.logins.requireCurrentRoles()
+    catalog = services.catalog
+    if tables.contains(where: { $0.hasChanged(in: catalog) }) { return try await decide(batch, members) }
+    var messages = Messages(of: batch, tables, in: catalog, facts: facts)
+    for (member, role, interests) in audience {
+      var found: [(place: Int, binding: Int, data: [UInt8])] = []
+      var delivery = Delivery()
+      for interest in interests {
+        do throws(SQLError) {
+          found += try messages.all(
+            for: interest.binding, of: role, table: interest.table, passing: try answers[interest.question].get(),
+            from: member.start)
+        } catch  where error.state == .insufficientPrivilege {
+          // A binding for all tables gets those that its role may read.
+          if interest.binding.table != nil { delivery.refusals.append((interest.binding.id, error)) }
+        } catch {
+          delivery.failure = error
+        }
+      }
+      if interests.count > 1 { found.sort { ($0.place, $0.binding) < ($1.place, $1.binding) } }
+      if delivery.failure == nil { delivery.changes = found.map { ($0.binding, $0.data) } }
+      if !found.isEmpty || !delivery.refusals.isEmpty || delivery.failure != nil {
+        results.append((member.channel, delivery))
+      }
+    }
+    return results
+  }
+
+  private func answers(to questions: [(Question, Caller)], about tables: [TableBatch]) async
+    -> [Result<Set<Int>, SQLError>]
+  {
+    let inputs = tables.map { (table: $0.table, rows: $0.rows, count: $0.places.count) }
+    return await withTaskGroup(of: [(Int, Result<Set<Int>, SQLError>)].self) { group in
+      for first in 0..<min(Self.width, questions.count) {
+        group.addTask { [self] in
+          var answers: [(Int, Result<Set<Int>, SQLError>)] = []
+          for place in stride(from: first, to: questions.count, by: Self.width) {
+            let (question, caller) = questions[place]
+            let input = inputs[question.table]
+            do throws(SQLError) {
+              let numbers = try await passing(
+                try input.rows.get(), filteredCount: input.count, of: input.table, question.filter, for: caller)
+              answers.append((place, .success(numbers)))
+            } catch {
+              answers.append((place, .failure(error)))
+            }
+            // The loop serves its sockets between the jobs of its timers.
+            if answers.count.isMultiple(of: 8) { await pool.loop.sleep(nanoseconds: 1) }
+          }
+          return answers
+        }
+      }
+      return await group.reduce(into: []) { $0 += $1 }.sorted { $0.0 < $1.0 }.map(\.1)
+    }
+  }
+
+  /// The numbers of the rows that a caller could select, and that pass a filter.
+  private func passing(
+    _ rows: ArraySlice<UInt8>, filteredCount: Int, of table: TableDescriptor, _ filter: ChangeFilter, for caller: Caller
+  ) async throws(SQLError) -> Set<Int> {
+    let test = try test(of: table, filter.form)
+    let session = try await pool.take(.rowTests, for: caller, from: nil, Cancellation())
+    var numbers: Set<Int> = []
+    var failure: SQLError?
+    do throws(SQLError) {
+      let name = try await session.prepare(test.sql, for: test)
+      try await session.run(name, test.parameters(rows: rows, filteredCount: filteredCount, filter), mayCommit: true) {
+        rows, _, _ throws(SQLError) in
+        for row in rows { numbers.insert(Int(try row[0].integer())) }
+      }
+      try await session.commit()
+    } catch {
+      failure = error
+    }
+    await pool.giveBack(session)
+    guard let failure else { return numbers }
+    if filteredCount == 0 { throw failure }
+    // The message of an error may quote a value of a row that the subscriber must not see.
+    let reason = failure.state == .insufficientPrivilege ? "permission denied" : "a policy or the filter has failed"
+    throw SQLError(failure.state, "\(reason) for the changes of table \(table.name) (SQLSTATE \(failure.state.code))")
+  }
+
+  private func test(of table: TableDescriptor, _ filter: ChangeFilter.Form) throws(SQLError) -> RowTest {
+    let catalog = services.catalog
+    if watch.sees(changeIn: catalog) || tests.count > Self.testsMax { tests = [:] }
+    let key = TestKey(table: table.id, filter: filter)
+    if let known = tests[key] { return known }
+    do {
+      let test = try RowTest(
+        of: catalog.tables[table.id] ?? table, filter: filter, in: APICatalog(catalog, facts: services.facts))
+      tests[key] = test
+      return test
+    } catch { throw SQLError(error) }
+  }
+}

@@ -1,0 +1,132 @@
+import NIOHTTP1
+import RestQueries
+import SQL
+import SessionState
+import Values
+
+/// Runs the statement of one request, and commits it only if its answer is as the client demands.
+struct RestRun {
+  let request: Request
+  let parsed: RestRequest
+  let statement: RestStatement
+  let preferences: Preferences
+  let media: MediaType
+
+  /// Reads what a function has said of the response.
+  private static let responseQuery =
+    "SELECT pg_catalog.current_setting('response.status'), pg_catalog.current_setting('response.headers')"
+
+  private var isFunction: Bool { parsed.shape.target.isFunction }
+  private var isWrite: Bool { parsed.shape.method != .get && !isFunction }
+
+  func result(in session: PooledSession) async -> Result<Response, SQLError> {
+    do throws(SQLError) { return .success(try await run(in: session)) } catch { return .failure(error) }
+  }
+
+  private func run(in session: PooledSession) async throws(SQLError) -> Response {
+    session.describe([
+      ("request.method", request.head.method.rawValue),
+      ("request.path", (isFunction ? "/rpc/" : "/") + parsed.shape.target.name),
+      ("request.headers", request.fields.json), ("response.status", ""), ("response.headers", ""),
+    ])
+    let name = try await session.prepare(statement.sql, for: statement)
+    let isChecked =
+      statement.form != .nothing || media.kind == .object || preferences.affectedMax != nil || preferences.rollsBack
+    var answer = AnswerWriter(for: statement, as: media)
+    let tag = try await session.run(
+      name, statement.parameters(for: parsed.values), mayCommit: !isFunction && !(isWrite && isChecked)
+    ) { rows, columns, settings throws(SQLError) in
+      for row in rows {
+        try answer.add(row, columns: columns, settings: settings)
+        guard answer.byteCount <= Limits.answerBytes else { throw .answerTooLarge }
+      }
+    }
+    var chosen: Row = []
+    if isFunction {
+      try await session.parse(Self.responseQuery)
+      try await session.run("", [], mayCommit: false) { rows, _, _ in chosen = rows.first ?? [] }
+    }
+    var response: Response
+    do throws(RestError) {
+      response = try self.response(with: &answer, tag: tag)
+      try Self.apply(chosen, to: &response)
+    } catch {
+      await session.rollBack()
+      return Response(error)
+    }
+    if preferences.rollsBack { await session.rollBack() } else { try await session.commit() }
+    return response
+  }
+
+  private func response(with answer: inout AnswerWriter, tag: String) throws(RestError) -> Response {
+    let hasBody = statement.form != .nothing
+    let rowCount = hasBody ? answer.rowCount : Int(tag.split(separator: " ").last ?? "") ?? 0
+    let total = answer.total ?? rowCount
+    if media.kind == .object, rowCount != 1 {
+      throw RestError(
+        406, "PGRST116", "Cannot coerce the result to a single JSON object",
+        details: "The result contains \(rowCount) rows")
+    }
+    if let most = preferences.affectedMax, isWrite || isFunction {
+      guard isWrite || statement.form == .rows || statement.form == .values else {
+        throw RestError(400, "PGRST128", "Function must return SETOF or TABLE when max-affected preference is used")
+      }
+      guard total <= most else {
+        throw RestError(
+          400, "PGRST124", "Query result exceeds max-affected preference constraint",
+          details: "The query affects \(total) rows")
+      }
+    }
+    let first = parsed.offset
+    var status = hasBody ? 200 : 204
+    if isWrite, parsed.shape.method == .post { status = 201 }
+    if preferences.counts, !isWrite, statement.hasCount {
+      guard first <= total else {
+        throw RestError(
+          416, "PGRST103", "Requested range not satisfiable",
+          details: "An offset of \(first) was requested, but there are only \(total) rows.")
+      }
+      if rowCount < total { status = 206 }
+    }
+    var response =
+      hasBody ? Response(status: status, body: answer.finish(), type: media.header) : Response(status: status)
+    let hasRange = rowCount > 0 && (!isWrite || parsed.shape.method == .patch)
+    let range = hasRange ? String(first) + "-" + String(first + rowCount - 1) : "*"
+    response.headers.add(name: "Content-Range", value: range + (preferences.counts ? "/\(total)" : "/*"))
+    if !preferences.applied.isEmpty {
+      response.headers.add(name: "Preference-Applied", value: preferences.applied.joined(separator: ", "))
+    }
+    return response
+  }
+
+  /// These frame the message, or keep other origins out.
+  private static let reservedHeaders = [
+    "content-length", "transfer-encoding", "connection", "upgrade", "access-control-",
+  ]
+
+  /// - Parameter settings: `response.status` and `response.headers`.
+  private static func apply(_ settings: Row, to response: inout Response) throws(RestError) {
+    if case .text(let text)? = settings.first, !text.isEmpty {
+      guard let status = Int(text), (200...599).contains(status) else {
+        throw RestError(500, "PGRST112", "response.status must be a status code from 200 to 599")
+      }
+      response.status = status
+      if status == 204 || status == 304 { response.body = [] }
+    }
+    guard case .text(let text)? = settings.last, !text.isEmpty else { return }
+    let malformed = RestError(
+      500, "PGRST111", "response.headers must be a JSON array of objects, each with one header that a function may set")
+    guard let elements = (try? JSONValue.parse(text, depthMax: 4))?.elements else { throw malformed }
+    for element in elements {
+      guard case .object(let members) = element, members.count == 1, let value = members[0].value.string else {
+        throw malformed
+      }
+      let name = members[0].name.lowercased()
+      guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-" || $0 == "_") }),
+        !reservedHeaders.contains(where: name.hasPrefix), value.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7f })
+      else { throw malformed }
+      if name == "content-type" { response.headers.remove(name: name) }
+      response.headers.add(name: members[0].name, value: value)
+    }
+  }
+}

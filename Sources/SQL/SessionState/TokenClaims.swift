@@ -1,0 +1,20 @@
+import Values
+
+/// The settings under `request.jwt.`, from which policies learn who a token's bearer is.
+///
+/// Many users share one role, so a session with a token must not change these. The lock is a setting itself, and so it also holds where
+/// another node runs a statement of the session.
+package enum TokenClaims {
+  /// All claims, as a JSON object.
+  package static let setting = "request.jwt.claims"
+  static let lock = "request.jwt.verified"
+
+  static func covers(_ key: String) -> Bool { key.utf8.starts(with: "request.jwt.".utf8) }
+
+  static func requireChangeable(_ key: String, among values: SettingValues) throws(SQLError) {
+    guard covers(key), values[lock] == "on" else { return }
+    throw SQLError(
+      .insufficientPrivilege, "permission denied to set parameter \"\(key)\"",
+      detail: "The claims of this session are those of its token.")
+  }
+}

@@ -1,0 +1,173 @@
+"""Live changes and broadcasts. A later change that does arrive shows that an earlier one never will."""
+
+import json
+import socket
+import time
+from importlib import import_module
+
+from parts.hosting.hosts import Failure, require, wait_until
+from parts.web.scene import ANN, BOB, PATIENCE, Scene, Subscriber, same
+
+SCHEMA = f"""
+CREATE SCHEMA hidden;
+CREATE TABLE hidden.members (room int, member uuid);
+INSERT INTO hidden.members VALUES (7, '{ANN}');
+CREATE FUNCTION hidden.is_member(int) RETURNS bool LANGUAGE sql STABLE SECURITY DEFINER
+  AS 'SELECT EXISTS (SELECT FROM hidden.members WHERE room = $1 AND member = auth.uid())';
+CREATE TYPE mood AS ENUM ('calm', 'wild');
+CREATE TABLE posts (id int PRIMARY KEY, gone int, author uuid, room int, body text, mood mood, flagged bool);
+ALTER TABLE posts DROP gone, ENABLE ROW LEVEL SECURITY, REPLICA IDENTITY FULL;
+CREATE POLICY seen ON posts USING (author = auth.uid() OR hidden.is_member(room));
+CREATE POLICY clean ON posts AS RESTRICTIVE USING (flagged IS NOT TRUE);
+GRANT SELECT (id, body) ON posts TO authenticated;
+CREATE TABLE marks (id int PRIMARY KEY, note text);
+CREATE TABLE unpublished (id int PRIMARY KEY);
+GRANT SELECT ON marks, unpublished TO authenticated, anon;
+ALTER PUBLICATION supabase_realtime ADD TABLE posts (id, author, room, body, mood, flagged), marks;
+ALTER PUBLICATION supabase_realtime SET TABLE posts, marks
+"""
+
+
+def policies(scene: Scene) -> None:
+    scene.sql(SCHEMA)
+    # With a slot, the leaders record each write of a transaction.
+    scene.sql("SELECT pg_create_logical_replication_slot('steps', 'pgoutput')")
+    ann = Subscriber(scene, scene.token(user=ANN), 2).join({"table": "posts"}, {"table": "marks"})
+    bob = Subscriber(scene, scene.token(user=BOB), 3).join({"table": "*"})
+    wild = Subscriber(scene, scene.token("service_role"), 2).join(
+        {"table": "posts", "filter": "mood=eq.wild,id=gt.1", "select": ["room"]}
+    )
+    marks = iter(range(1, 100))
+
+    def expect(sql: str, *wanted: list[tuple[str, object, object]]) -> None:
+        scene.sql(sql)
+        scene.sql(f"INSERT INTO marks VALUES ({(mark := next(marks))})")
+        for subscriber, changes in zip((ann, bob), wanted, strict=True):
+            end = ("INSERT", {"id": mark, "note": None}, None)
+            same(list(iter(subscriber.change, end)), changes, sql)
+
+    def post(key: int, body: str) -> dict[str, object]:
+        return {"id": key, "body": body}
+
+    expect(f"INSERT INTO posts VALUES (1, '{ANN}', 1, 'a', 'wild')", [("INSERT", post(1, "a"), None)], [])
+    both: list[tuple[str, object, object]] = [("INSERT", post(2, "b"), None)]
+    expect(f"INSERT INTO posts VALUES (2, '{BOB}', 7, 'b', 'wild')", both, both)
+    same(wild.change(), ("INSERT", {"id": 2, "room": 7}, None), "the filter")
+    expect(f"UPDATE posts SET author = '{BOB}', body = 'given' WHERE id = 1", [], [("UPDATE", post(1, "given"), {})])
+    expect("UPDATE posts SET body = 'again' WHERE id = 1", [], [("UPDATE", post(1, "again"), post(1, "given"))])
+    expect("DELETE FROM posts WHERE id = 1", [], [("DELETE", None, post(1, "again"))])
+    expect(f"INSERT INTO posts VALUES (3, '{ANN}', 7, 'c', NULL, true); DELETE FROM posts WHERE id = 2 AND false", [], [])
+    expect("DELETE FROM posts WHERE id = 3", [], [])
+    drafts = f"INSERT INTO posts VALUES (4, '{ANN}', 1, 'draft'), (5, '{ANN}', 1, 'x'); DELETE FROM posts WHERE id = 5"
+    expect(f"{drafts}; UPDATE posts SET body = 'final' WHERE id = 4", [("INSERT", post(4, "final"), None)], [])
+    scene.sql("ALTER TABLE posts ADD COLUMN is_old bool DEFAULT false; REVOKE SELECT (body) ON posts FROM authenticated")
+    expect("DELETE FROM posts WHERE id = 4", [("DELETE", None, {"id": 4})], [])
+
+    scene.sql("REVOKE SELECT (id) ON posts FROM authenticated")
+    scene.sql("DELETE FROM posts")
+    require("permission denied" in ann.next("system")["message"], "the subscriber has not heard of the REVOKE")
+    expect("SELECT", [], [])
+    scene.sql("GRANT SELECT (id) ON posts TO authenticated")
+    expect(f"INSERT INTO posts VALUES (6, '{BOB}')", [], [("INSERT", {"id": 6}, None)])
+    scene.sql("SELECT pg_drop_replication_slot('steps')")
+
+    other = Subscriber(scene, scene.token(user=ANN))
+    for binding, state in (
+        ({"table": "unpublished"}, "55000"),
+        ({"table": "posts", "filter": "room=eq.7"}, "42501"),
+        ({"table": "posts", "select": ["body"]}, "42501"),
+        ({"table": "marks", "filter": "id=eq.x"}, "22P02"),
+        ({"table": "marks", "filter": "id=7"}, "42601"),
+        ({"table": "marks", "event": "TRUNCATE"}, "22023"),
+    ):
+        same(other.refusal(binding), state, str(binding))
+    same([other.refusal(private=True), other.refusal(presence={"enabled": True})], ["0A000", "0A000"])
+    same(Subscriber(scene, scene.token("anon")).refusal({"table": "posts"}), "42501")
+
+    # The error of a policy has the value that it has failed on.
+    scene.sql("CREATE POLICY faulty ON posts AS RESTRICTIVE USING (body::int > 0)")
+    scene.sql(f"INSERT INTO posts VALUES (7, '{BOB}', 7, 'confidential')")
+    message = ann.next("system")["message"]
+    require("22P02" in message and "confidential" not in message, f"a failed policy has given {message}")
+    ann.next("phx_error")
+
+
+def expiry(scene: Scene) -> None:
+    subscriber = Subscriber(scene, scene.token()).join({"table": "marks"})
+    subscriber.send("access_token", {"access_token": scene.token(exp=int(time.time()) + 2)})
+    same(subscriber.next("system")["message"], "JWT expired")
+    subscriber.next("phx_close")
+
+
+def broadcasts(scene: Scene) -> None:
+    first = Subscriber(scene, scene.token("anon"), 1).join(broadcast={"ack": True})
+    other = Subscriber(scene, scene.token("anon"), 2).join()
+    second = scene.socket(f"/realtime/v1/websocket?vsn=2.0.0&apikey={scene.token()}", 3)
+    second.send(json.dumps(["1", "1", "realtime:room", "phx_join", {"config": {"broadcast": {"self": True}}}]))
+    same(json.loads(second.recv(PATIENCE))[:4], ["1", "1", "realtime:room", "phx_reply"])
+    for number in range(50):
+        first.send("broadcast", {"event": "tick", "payload": number})
+    same([first.next("phx_reply")["status"] for _ in range(50)], ["ok"] * 50)
+    same([other.next("broadcast")["payload"] for _ in range(50)], list(range(50)))
+    same([json.loads(second.recv(PATIENCE))[4]["payload"] for _ in range(50)], list(range(50)))
+    second.send(bytes([3, 1, 1, 13, 3, 0, 0]) + b"12realtime:roomraw\x00\xff")
+    same(second.recv(PATIENCE), bytes([4, 13, 3, 0, 0]) + b"realtime:roomraw\x00\xff")
+    second.send(bytes([3, 1, 1, 13, 3, 0, 1]) + b'13realtime:roomsay{"a": 1}')
+    same(other.next("broadcast"), {"type": "broadcast", "event": "say", "payload": {"a": 1}})
+
+
+def close_code(subscriber: Subscriber) -> object:
+    try:
+        while True:
+            subscriber.socket.recv(PATIENCE)
+    except import_module("websockets").ConnectionClosed as closed:
+        return closed.rcvd and closed.rcvd.code
+
+
+def limits(scene: Scene) -> None:
+    large = Subscriber(scene, scene.token())
+    large.socket.send(" " * 300_000)
+    same(close_code(large), 1009, "a large message")
+    hasty = Subscriber(scene, scene.token(), max_queue=None)
+    try:
+        for _ in range(1_000_000):
+            hasty.send("heartbeat", {})
+        raise Failure("a million messages have met no limit")
+    except import_module("websockets").ConnectionClosed:
+        same(close_code(hasty), 1008, "too many messages")
+
+    raw = socket.socket()
+    raw.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+    raw.connect(("127.0.0.1", scene.api_port()))
+    Subscriber(scene, scene.token(), sock=raw, max_queue=1).join({"table": "marks"})
+    quick = Subscriber(scene, scene.token()).join({"table": "marks"})
+    for key in range(1000, 1060):
+        scene.sql(f"INSERT INTO marks VALUES ({key}, repeat('x', 900000))")
+        same(quick.change()[0], "INSERT")
+        if scene.metric("apus_api_subscribers_dropped_total"):
+            break
+    same(scene.metric("apus_api_subscribers_dropped_total"), 1, "the subscribers that were dropped")
+    scene.sql("INSERT INTO marks VALUES (2000, repeat('x', 2000000))")
+    data = quick.next("postgres_changes")["data"]
+    same((data["record"], data["errors"]), ({"id": 2000}, ["Error 413: Payload Too Large"]))
+    scene.sql("DELETE FROM marks")
+
+
+def failover(scene: Scene) -> None:
+    """A subscriber whose node dies gets at another node all that it has missed, and then goes on."""
+    token = scene.token()
+    lost = Subscriber(scene, token, 3).join({"table": "marks"})
+    steady = Subscriber(scene, token, 2).join({"table": "marks"})
+    scene.sql("INSERT INTO marks VALUES (0)")
+    lost.change()
+    scene.operate(3, "kill")
+    for key in range(1, 20):
+        wait_until("a write succeeds", lambda key=key: not scene.sql(f"INSERT INTO marks VALUES ({key}) ON CONFLICT DO NOTHING"))  # type: ignore[misc]
+    again = Subscriber(scene, token, 2).join({"table": "marks"}, since=lost.position)
+    for key in range(20, 40):
+        scene.sql(f"INSERT INTO marks VALUES ({key})")
+    for subscriber in (steady, again):
+        same([subscriber.change()[1] for _ in range(40)], [{"id": key, "note": None} for key in range(40)])
+    scene.sql("GRANT SELECT ON posts TO anon")
+    same(Subscriber(scene, scene.token("anon"), 2).refusal({"table": "posts"}, since=lost.position), "55000", "a later grant")
+    scene.operate(3, "start")
