@@ -33,6 +33,11 @@ struct KeySource: Sendable {
           "\(location) must have a key set, a public key, or one line with a secret of \(TokenKey.secretBytesMin) bytes or more"
         )
       }
+      // As a secret, a public key would let everybody sign.
+      let pem = "-----BEGIN PUBLIC KEY-----\n\(text)\n-----END PUBLIC KEY-----\n"
+      guard !text.contains(where: \.isWhitespace), !text.hasPrefix("["), PublicKey(pem: pem) == nil else {
+        throw SecurityError("the secret in \(location) has a blank, or is a public key in another form than PEM or a key set")
+      }
       keys = [key]
     }
     guard keys.contains(where: \.isSecret) else { return keys }

@@ -1,4 +1,5 @@
 import Security
+import Synchronization
 import Values
 
 /// A JSON Web Token (RFC 7519) whose signature, issuer and audience are right.
@@ -9,6 +10,8 @@ package final class Token: Sendable {
   /// In seconds since the Unix epoch.
   package let expiry: Double
   private let start: Double
+  /// The last version of the roles that has allowed it.
+  let allowingVersion = Atomic<UInt64>(.max)
 
   package static let byteCountMax = 16_000
   /// The clock of an issuer may be so far ahead.

@@ -4,6 +4,8 @@ import Synchronization
 
 /// The roles of a cluster, as far as tokens concern them.
 package protocol TokenRoles: Sendable {
+  /// Changes when a role does.
+  var version: UInt64 { get }
   /// Whether a role is granted to `TokenSettings.grantee`, and can neither be nor become a superuser.
   func mayBeNamedByToken(_ role: String) -> Bool
 }
@@ -62,7 +64,10 @@ package final class TokenVerifier: Sendable {
   package func verify(_ text: String) throws(TokenError) -> Token {
     let token = try signed(text)
     try token.requireValid(at: now)
+    let version = roles.version
+    if token.allowingVersion.load(ordering: .relaxed) == version { return token }
     guard roles.mayBeNamedByToken(token.role) else { throw .role(token.role) }
+    token.allowingVersion.store(version, ordering: .relaxed)
     return token
   }
 

@@ -8,6 +8,7 @@ package struct RestError: Error, Sendable {
   package var message: String
   package var details: String?
   package var hint: String?
+  package var headers: [(name: String, value: String)] = []
 
   package init(_ status: Int, _ code: String, _ message: String, details: String? = nil, hint: String? = nil) {
     self.status = status
@@ -22,6 +23,22 @@ package struct RestError: Error, Sendable {
     let code = error.state.code
     let status = code == "42501" && isAnonymous ? 401 : Self.status(of: code)
     self.init(status, code, error.message, details: error.detail, hint: error.hint)
+    if code == "PGRST" { self = Self.raised(error) }
+  }
+
+  /// A function raises the body as its message, and the status and the headers as its detail, both in JSON.
+  private static func raised(_ error: SQLError) -> RestError {
+    let body = try? JSONValue.parse(error.message, depthMax: 16)
+    let head = try? JSONValue.parse(error.detail ?? "", depthMax: 16)
+    guard let code = body?["code"]?.textValue, let message = body?["message"]?.textValue,
+      let status = head?["status"]?.textValue.flatMap({ Int($0) }), (200...599).contains(status),
+      case .object(let headers) = head?["headers"] ?? .object([])
+    else {
+      return RestError(500, "PGRST121", "Could not parse JSON in the \"RAISE SQLSTATE 'PGRST'\" error")
+    }
+    var raised = RestError(status, code, message, details: body?["details"]?.textValue, hint: body?["hint"]?.textValue)
+    raised.headers = headers.map { ($0.name, $0.value.textValue ?? "") }
+    return raised
   }
 
   private static func status(of code: String) -> Int {

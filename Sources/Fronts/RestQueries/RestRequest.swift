@@ -23,6 +23,7 @@ package struct RestRequest: Sendable {
     preferences: Preferences = Preferences()
   ) throws(RestError) {
     shape = Shape(method: method, target: target)
+    shape.spelling.note(target.name.utf8)
     shape.counts = preferences.counts || preferences.affectedMax != nil
     shape.returnsRows = method == .get || target.isFunction || preferences.wantsRows
     let hasBody = method == .post || method == .patch
@@ -32,6 +33,10 @@ package struct RestRequest: Sendable {
     if method == .get, let range { try reader.limit(to: range) }
     offset = reader.finish(&shape)
     values = reader.values
+    if target.isFunction, preferences.affectedMax != nil, shape.clauses.contains(where: \.isFilter) {
+      // The filter would hide rows that the function has changed.
+      throw .unsupported("max-affected with a filter on the rows of a function")
+    }
     if hasBody { try take(Payload(body, for: shape, usesDefaults: preferences.usesDefaults)) }
     if method == .post, !target.isFunction { shape.resolution = preferences.resolution }
   }
@@ -39,6 +44,7 @@ package struct RestRequest: Sendable {
   private mutating func take(_ payload: Payload) {
     shape.groups = []
     for (place, group) in payload.groups.enumerated() {
+      for name in group.names { shape.spelling.note(name.utf8) }
       shape.groups.append(Shape.Group(names: group.names, value: place == 0 ? 0 : values.count))
       if place == 0 { values[0] = group.json[...] } else { values.append(group.json[...]) }
     }

@@ -26,10 +26,23 @@ package struct Shape: Hashable, Sendable {
   var resolution: Preferences.Resolution?
   var counts = false
   var returnsRows = true
+  var spelling = Spelling()
 
   init(method: RestRequest.Method, target: Target) {
     self.method = method
     self.target = target
+  }
+}
+
+/// Tells names apart that Swift takes for equal and SQL does not, such as the two spellings of `é`.
+struct Spelling: Hashable, Sendable {
+  /// Each text that is not ASCII, with its number among all texts.
+  private var texts: [Int: [UInt8]] = [:]
+  private var count = 0
+
+  mutating func note(_ text: some Collection<UInt8>) {
+    count += 1
+    if text.contains(where: { $0 >= 0x80 }) { texts[count] = Array(text) }
   }
 }
 
@@ -89,6 +102,8 @@ struct Clause: Hashable, Sendable {
   /// The embeddings that lead to these rows.
   var path: [String]
   var kind: Kind
+
+  var isFilter: Bool { if case .filter = kind { true } else { false } }
 }
 
 indirect enum Condition: Hashable, Sendable {

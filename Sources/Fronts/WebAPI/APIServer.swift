@@ -57,7 +57,7 @@ package final class APIServer: Sendable {
     await listeners.close()
     // A channel fails to close only where it is closed already.
     for client in clients.withLock({ Array($0.values) }) { try? await client.close().get() }
-    await realtime.stop()
+    await realtime.changes.stop()
     for router in routers { await router.loop.spawn { await router.pool.stop() }.value }
   }
 }

@@ -28,7 +28,8 @@ package final class APIServices: Sendable {
   let failureCount = Atomic(0)
   let dropCount = Atomic(0)
   /// Nil for the cluster's own database.
-  private let plane: DatabasePlane?
+  private let database: DatabaseName?
+  private let planes = DatabasePlanes()
 
   package init(
     _ settings: APISettings, on node: NodeCore, sessions: SQLSessionFactory, limits: SessionLimits,
@@ -44,8 +45,7 @@ package final class APIServices: Sendable {
       of: "the API's port", bytesMax: min(Limits.bufferedBytes, node.runtime.memory.bytesMax / 2),
       within: node.runtime.memory)
     rates = RateLimit(perSecond: settings.requestsPerSecondMax)
-    let isOwn = limits.databases.contains(settings.database)
-    plane = isOwn ? nil : DatabasePlanes().plane(of: DatabaseName(name: settings.database), node.gateway)
+    database = limits.databases.contains(settings.database) ? nil : DatabaseName(name: settings.database)
   }
 
   var connectionsMax: Int { sessionLimits.connectionsMax }
@@ -54,7 +54,7 @@ package final class APIServices: Sendable {
   var now: UInt64 { node.runtime.clock.monotonicNanoseconds() }
 
   /// That of the API's database.
-  var catalog: CatalogSnapshot { plane?.catalog ?? node.gateway.catalog }
+  var catalog: CatalogSnapshot { database.map { planes.plane(of: $0, node.gateway).catalog } ?? node.gateway.catalog }
 
   var facts: SessionFacts {
     SessionFacts(
@@ -63,7 +63,7 @@ package final class APIServices: Sendable {
   }
 
   /// The schema that stands for the API's database; nil for the cluster's own.
-  var databaseID: TableID? { plane.flatMap { node.gateway.catalog.schema(named: $0.database.prefix)?.id } }
+  var databaseID: TableID? { database.flatMap { node.gateway.catalog.schema(named: $0.prefix)?.id } }
 
   /// Where work runs that would hold an event loop.
   var queryLoop: any Loop { node.runtime.queries.last ?? node.runtime.loops[0] }

@@ -36,4 +36,6 @@ enum Limits {
   static let bindings = 100
   static let unsentBytes = 16 << 20
   static let recordBytes = 1 << 20
+  /// For the queries of all subscribers on one batch of changes.
+  static let batchSeconds: UInt64 = 5
 }

@@ -35,9 +35,9 @@ final class Router: Sendable {
     }
     if response.status >= 400 { services.failureCount.add(1, ordering: .relaxed) }
     guard let origin, isWelcome else { return response }
-    response.headers.add(name: "Access-Control-Allow-Origin", value: origin)
-    response.headers.add(name: "Access-Control-Expose-Headers", value: "*")
-    response.headers.add(name: "Vary", value: "Origin")
+    response.add("Access-Control-Allow-Origin", origin)
+    response.add("Access-Control-Expose-Headers", "*")
+    response.add("Vary", "Origin")
     return response
   }
 
@@ -70,7 +70,8 @@ final class Router: Sendable {
     default:
       throw RestError(
         404, "PGRST125", "Invalid path specified in request URL",
-        hint: "This port serves /rest/v1, /realtime/v1, /sql and /v2.")
+        hint: "This port serves /rest/v1, /realtime/v1, /sql and /v2. Apus has neither Supabase's Auth nor its Storage."
+      )
     }
   }
 
@@ -85,10 +86,10 @@ final class Router: Sendable {
 
   private static func preflight(_ request: Request) -> Response {
     var response = Response(status: 204)
-    response.headers.add(name: "Access-Control-Allow-Methods", value: "GET, HEAD, POST, PATCH, DELETE")
-    response.headers.add(name: "Access-Control-Max-Age", value: "3600")
+    response.add("Access-Control-Allow-Methods", "GET, HEAD, POST, PATCH, DELETE")
+    response.add("Access-Control-Max-Age", "3600")
     for names in request.head.headers["Access-Control-Request-Headers"] {
-      response.headers.add(name: "Access-Control-Allow-Headers", value: names)
+      response.add("Access-Control-Allow-Headers", names)
     }
     return response
   }

@@ -239,7 +239,7 @@ package struct Settings: Sendable {
   @discardableResult
   package mutating func set(_ name: String, to value: String?, isLocal: Bool = false) throws(SQLError) -> String {
     let key = name.lowercased()
-    try TokenClaims.requireChangeable(key, among: values)
+    if TokenClaims.covers(key), hasToken { throw TokenClaims.refusal(toSet: key) }
     let stored: String
     if let value {
       stored = try parser.accepted(name, value)
@@ -260,7 +260,7 @@ package struct Settings: Sendable {
     clauses.beginCall()
     var new: [String: String] = [:]
     for setting in settings { new[setting.name.lowercased()] = try parser.accepted(setting.name, setting.value) }
-    for key in new.keys { try TokenClaims.requireChangeable(key, among: values) }
+    if let key = new.keys.first(where: TokenClaims.covers), hasToken { throw TokenClaims.refusal(toSet: key) }
     for key in new.keys { clauses.note(key, from: shown(key) ?? "") }
     take(new)
   }
@@ -296,6 +296,8 @@ package struct Settings: Sendable {
     }
     start(request: [(TokenClaims.setting, claims), (TokenClaims.lock, "on")])
   }
+
+  package var hasToken: Bool { values[TokenClaims.lock] == "on" }
 
   /// Takes values that describe a request. Their names are in lower case, and none is that of a built-in setting.
   package mutating func start(request: [(name: String, value: String)]) {

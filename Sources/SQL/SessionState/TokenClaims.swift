@@ -11,9 +11,8 @@ package enum TokenClaims {
 
   static func covers(_ key: String) -> Bool { key.utf8.starts(with: "request.jwt.".utf8) }
 
-  static func requireChangeable(_ key: String, among values: SettingValues) throws(SQLError) {
-    guard covers(key), values[lock] == "on" else { return }
-    throw SQLError(
+  static func refusal(toSet key: String) -> SQLError {
+    SQLError(
       .insufficientPrivilege, "permission denied to set parameter \"\(key)\"",
       detail: "The claims of this session are those of its token.")
   }

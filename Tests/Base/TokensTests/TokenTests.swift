@@ -8,6 +8,7 @@ import Tokens
 import Values
 
 private struct AllRoles: TokenRoles {
+  let version: UInt64 = 1
   func mayBeNamedByToken(_ role: String) -> Bool { true }
 }
 
@@ -67,7 +68,7 @@ struct TokenTests {
   @Test(
     "A file that cannot be used names the cause",
     arguments: [
-      ("short", "32 bytes or more"), (secret + "\n" + secret, "one line"), (#"{"keys": ["#, "not a key set"),
+      ("short", "32 bytes or more"), (secret + " ", "has a blank"), (secret + "\n" + secret, "one line"), (#"{"keys": ["#, "not a key set"),
       (#"{"keys": [{"kty": "RSA", "n": "AQAB", "e": "AQAB"}]}"#, "no key for signatures"),
       ("-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----", "no PUBLIC KEY"),
     ])
@@ -89,7 +90,8 @@ struct TokenTests {
     let file = try KeyFile(pem.utf8, isPrivate: false)
     #expect(throws: SecurityError.self) { try file.verifier() }
     let verifier = try file.verifier(issuers: ["a"])
-    let forged = try KeyFile(body.utf8).sign(#"{"role": "anon", "exp": 2000, "iss": "a", "aud": "a"}"#)
+    #expect(throws: SecurityError.self) { try KeyFile(body.utf8).verifier() }
+    let forged = try KeyFile(secret.utf8).sign(#"{"role": "anon", "exp": 2000, "iss": "a", "aud": "a"}"#)
     #expect(throws: TokenError.unknownKey) { try verifier.verify(forged) }
   }
 

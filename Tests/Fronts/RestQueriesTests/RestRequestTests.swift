@@ -13,7 +13,8 @@ private let catalog: APICatalog = {
   let table = TableDescriptor(
     id: TableID(20_000), schema: "public", name: "birds", version: 1, columns: columns,
     primaryKey: PrimaryKey(
-      constraintName: "birds_pkey", hashColumnCount: 0, columns: [KeyColumn(column: 0, descending: false)]), checks: [], storage: StorageID(table: 20_000), sequences: [])
+      constraintName: "birds_pkey", hashColumnCount: 0, columns: [KeyColumn(column: 0, descending: false)]), checks: [],
+    storage: StorageID(table: 20_000), sequences: [])
   let snapshot = CatalogSnapshot(version: 1, tables: [table.id: table], tablets: [:], nodes: [:])
   return APICatalog(snapshot, facts: SessionFacts(user: "apus", database: "apus", processID: 0))
 }()
@@ -48,7 +49,7 @@ struct RestRequestTests {
   @Test(
     "What cannot be read or found is refused",
     arguments: [
-      ("id=7", "PGRST100"), ("id=eq.%ff", "PGRST100"), ("id=eq.%0", "PGRST100"), ("select=id,", "PGRST100"),
+      ("id=7", "PGRST100"), ("id=eq.%ff", "PGRST100"), ("id=eq.%00", "PGRST100"), ("select=id,", "PGRST100"),
       ("or=(id.eq.1", "PGRST100"), ("limit=-1", "PGRST103"), ("wing=eq.1", "42703"), ("select=id::wing", "42704"),
       ("select=nests(id)", "PGRST200"), ("nests.id=eq.1", "PGRST108"),
     ])

@@ -155,6 +155,7 @@ def answers(scene: Scene) -> None:
         [scene.http("GET", "rpc/total?terms=1&terms=2", key).json, scene.http("POST", "rpc/total", key, {"terms": [4]}).json],
         [3, 4],
     )
+    same(scene.http("GET", f"rpc/total?terms=1&offset={2**63 - 1}", key).refusal, (416, "PGRST103"))
     teapot = scene.http("POST", "rpc/teapot", key)
     same((teapot.status, teapot.headers["x-brew"]), (418, "tea"))
 
@@ -178,3 +179,41 @@ def answers(scene: Scene) -> None:
             crowd.map(lambda _: scene.http("POST", "rpc/run", key, {"sql": "SELECT pg_sleep(0.5)"}).status, range(300))
         )
     require(statuses == {204}, f"more requests than sessions have got {statuses}")
+
+
+def writes(scene: Scene) -> None:
+    scene.sql(
+        "CREATE DOMAIN code AS varchar(3);"
+        "CREATE TABLE parts (id serial PRIMARY KEY, kind text DEFAULT 'plain', code code, data jsonb);"
+        "CREATE VIEW kinds AS SELECT id, kind FROM parts; GRANT ALL ON kinds TO service_role;"
+        "CREATE FUNCTION echo(code code) RETURNS text LANGUAGE sql STABLE RETURN code;"
+        "CREATE FUNCTION wipe() RETURNS SETOF parts LANGUAGE sql AS 'DELETE FROM parts RETURNING *';"
+        "CREATE FUNCTION pay() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN"
+        " IF new.kind = 'dear' THEN RAISE SQLSTATE 'PGRST' USING MESSAGE = json_build_object('code', 'C1', 'message', 'pay'),"
+        " DETAIL = json_build_object('status', 402, 'headers', json_build_object('X-Price', '3')); END IF;"
+        " PERFORM set_config('response.status', '202', true); RETURN new; END$$"
+    )
+    key = scene.token("service_role")
+    for method, path, body in (
+        ("POST", "parts", {"code": "long"}),
+        ("POST", "rpc/echo", {"code": "long"}),
+        ("GET", "rpc/echo?code=long", None),
+    ):
+        same(scene.http(method, path, key, body).refusal, (400, "22001"), f"a long value for a domain in {method} {path}")
+    same(scene.http("POST", "kinds?select=kind", key, {}, ROWS).json, [{"kind": "plain"}], "no columns for a view")
+    defaults = {"Prefer": "missing=default, resolution=merge-duplicates"}
+    for method in ("POST", "PATCH"):
+        scene.sql("UPDATE parts SET kind = 'old'")
+        scene.http(method, "parts?columns=id,kind", key, {"id": 1}, defaults)
+        same(scene.sql("SELECT kind FROM parts"), "plain", f"a missing column in {method}")
+
+    scene.sql("""INSERT INTO parts (id, data) VALUES (2, '{"\\u00e9": 1}'), (3, '{"e\\u0301": 1}')""")
+    with closing(scene.connection()) as connection:
+        for spelling, row in (("%C3%A9", 2), ("e%CC%81", 3)):
+            same(scene.http("GET", f"parts?select=id&data->{spelling}=eq.1", key, connection=connection).json, [{"id": row}])
+    same(scene.http("POST", "rpc/wipe?id=eq.1", key, headers={"Prefer": "max-affected=1"}).refusal, (400, "PGRST127"))
+    same(scene.http("POST", "rpc/wipe", key, headers={"Prefer": "max-affected=2"}).refusal, (400, "PGRST124"))
+    scene.sql("CREATE TRIGGER pay BEFORE UPDATE ON parts FOR EACH ROW EXECUTE FUNCTION pay()")
+    same(scene.http("PATCH", "parts?id=eq.1", key, {"kind": "cheap"}).status, 202, "the status of a trigger")
+    dear = scene.http("PATCH", "parts?id=eq.1", key, {"kind": "dear"})
+    same((dear.refusal, dear.headers["x-price"]), ((402, "C1"), "3"))

@@ -23,7 +23,6 @@ GRANT SELECT (id, body) ON posts TO authenticated;
 CREATE TABLE marks (id int PRIMARY KEY, note text);
 CREATE TABLE unpublished (id int PRIMARY KEY);
 GRANT SELECT ON marks, unpublished TO authenticated, anon;
-ALTER PUBLICATION supabase_realtime ADD TABLE posts (id, author, room, body, mood, flagged), marks;
 ALTER PUBLICATION supabase_realtime SET TABLE posts, marks
 """
 
@@ -150,6 +149,13 @@ def limits(scene: Scene) -> None:
     scene.sql("INSERT INTO marks VALUES (2000, repeat('x', 2000000))")
     data = quick.next("postgres_changes")["data"]
     same((data["record"], data["errors"]), ({"id": 2000}, ["Error 413: Payload Too Large"]))
+    greedy = Subscriber(scene, scene.token())
+    same(greedy.refusal(*[{"table": "marks"}] * 101), "54000", "too many entries")
+    greedy.join(*[{"table": "marks"}] * 100)
+    scene.sql("INSERT INTO marks VALUES (2001, repeat('x', 900000))")
+    wait_until(
+        "one delivery beyond the limit drops its subscriber", lambda: scene.metric("apus_api_subscribers_dropped_total") == 2
+    )
     scene.sql("DELETE FROM marks")
 
 
@@ -161,13 +167,16 @@ def failover(scene: Scene) -> None:
     scene.sql("INSERT INTO marks VALUES (0)")
     lost.change()
     scene.operate(3, "kill")
-    for key in range(1, 20):
-        wait_until("a write succeeds", lambda key=key: not scene.sql(f"INSERT INTO marks VALUES ({key}) ON CONFLICT DO NOTHING"))  # type: ignore[misc]
+    wait_until("a write succeeds", lambda: not scene.sql("INSERT INTO marks VALUES (1) ON CONFLICT DO NOTHING"))
+    for key in range(2, 20):
+        scene.sql(f"INSERT INTO marks VALUES ({key})")
     again = Subscriber(scene, token, 2).join({"table": "marks"}, since=lost.position)
     for key in range(20, 40):
         scene.sql(f"INSERT INTO marks VALUES ({key})")
     for subscriber in (steady, again):
         same([subscriber.change()[1] for _ in range(40)], [{"id": key, "note": None} for key in range(40)])
-    scene.sql("GRANT SELECT ON posts TO anon")
-    same(Subscriber(scene, scene.token("anon"), 2).refusal({"table": "posts"}, since=lost.position), "55000", "a later grant")
+    scene.sql("ALTER POLICY seen ON posts USING (true)")
+    same(Subscriber(scene, token, 2).refusal({"table": "posts"}, since=lost.position), "55000", "a later policy")
+    scene.sql("ALTER PUBLICATION supabase_realtime DROP TABLE marks")
+    require("has no table" in steady.next("system")["message"], "the subscriber has not heard that its table is gone")
     scene.operate(3, "start")

@@ -73,5 +73,6 @@ def check(scene: Scene) -> None:
     same(post(scene, "edge", {"query": who}, token).json["rows"], [[ANN, None]])
     same(post(scene, edge, {"query": who}).json["rows"], [[None, "stored"]])
     same(through_socket(scene, "edge", token, who), [(ANN, None)])
-    same(through_socket(scene, "edge", token, "SET request.jwt.claims = '{}'"), "42501")
+    for sql in ("SET request.jwt.claims = '{}'", "ALTER ROLE edge PASSWORD 'mine'", "ALTER ROLE edge SET search_path = mine"):
+        same(through_socket(scene, "edge", token, sql), "42501", sql)
     same(through_socket(scene, "edge", "p@ss", "SELECT length(repeat('x', 9)), repeat('y', 3000000)"), [("9", "y" * 3000000)])

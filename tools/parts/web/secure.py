@@ -90,17 +90,24 @@ def check(stack: ExitStack, home: Path, port: int) -> None:
     provider = Provider(stack, home, port + 10)
     (home / "rules").write_text(RULES)
     settings = {"jwt_keys": f"https://127.0.0.1:{port + 10}/keys", "jwt_ca_file": str(provider.certificate)}
-    settings |= {"jwt_issuer": ISSUER, "jwt_audience": "shop", "host_rules": str(home / "rules"), "api_requests_per_second": "50"}
+    settings |= {
+        "jwt_issuer": ISSUER,
+        "jwt_audience": "shop",
+        "host_rules": str(home / "rules"),
+        "api_requests_per_second": "50",
+        "api_database": "shop",
+    }
     scene = Scene(stack, home / "secure", port, settings, 1, "--secure")
     certs = scene.directory / "certs"
 
-    def psql(login: str, sql: str, mode: str = "require") -> str:
-        address = f"host=127.0.0.1 port={port} dbname=apus sslmode={mode} {login}"
+    def psql(login: str, sql: str, mode: str = "require", database: str = "shop") -> str:
+        address = f"host=127.0.0.1 port={port} dbname={database} sslmode={mode} {login}"
         done = subprocess.run(["psql", "-XAtqw", address, "-c", sql], capture_output=True, text=True, check=False)
         return (done.stdout + done.stderr).strip()
 
     admin = f"user=apus sslcert={certs}/client.apus.crt sslkey={certs}/client.apus.key"
     roles = "CREATE ROLE alice LOGIN ROLE authenticator; CREATE ROLE carol LOGIN PASSWORD 'pencil' ROLE authenticator"
+    same(psql(admin, "CREATE DATABASE shop", database="apus"), "")
     same(psql(admin, f"{roles}; CREATE FUNCTION hello() RETURNS text LANGUAGE sql RETURN current_user"), "")
 
     def hello(token: str) -> object:

@@ -20,7 +20,8 @@ struct Call {
     let names = shape.groups.first?.names ?? shape.arguments.map(\.name)
     let all = text.catalog.functions(named: target.name, in: target.schema)
     var fitting = all.filter { function in
-      names.allSatisfy { name in !name.isEmpty && function.parameters.contains { $0.name == name } }
+      names.allSatisfy { name in function.parameters.count { $0.name == name } == 1 }
+        && (!names.contains("") || function.parameters.count == 1)
         && function.parameters.allSatisfy { $0.defaultValue != nil || names.contains($0.name) }
     }
     takesBody = fitting.isEmpty && shape.method == .post
@@ -33,7 +34,9 @@ struct Call {
     let call =
       "\(target.schema).\(target.name)" + (names.isEmpty ? " without parameters" : "(\(names.joined(separator: ", ")))")
     guard let function = fitting.first else {
-      throw RestError(404, "PGRST202", "Could not find the function \(call) in the schema cache")
+      throw RestError(
+        404, "PGRST202", "Could not find the function \(call) in the schema cache",
+        hint: all.isEmpty ? nil : "Give the arguments by their names, in the address or in one JSON object.")
     }
     guard fitting.count == 1 else {
       throw RestError(
@@ -57,6 +60,9 @@ struct Call {
       source.sql = "SELECT \(call)" + (body.map { " FROM \($0)" } ?? "")
       return source
     }
+    guard rows != nil || function.result.kind != .record else {
+      throw .unsupported("a function that returns SETOF record")
+    }
     let single = Relation.Column(name: function.name, type: function.result, declared: function.declaredResult)
     let relation = rows ?? Relation(schema: text.schema, name: function.name, columns: [single])
     let from = (body.map { "\($0), LATERAL " } ?? "") + "\(call) AS f\(Level.columnList(of: relation))"
@@ -72,6 +78,9 @@ struct Call {
       text.catalog.typeName(parameter.type, declared: parameter.declared)
     }
     if takesBody { return (["\(try text.parameter(0))::\(type(of: function.parameters[0]))"], nil) }
+    if names == [""], shape.method == .post {
+      return (["(\(try text.parameter(0))::json ->> '')::\(type(of: function.parameters[0]))"], nil)
+    }
     var arguments: [String] = []
     var definitions: [String] = []
     for (place, parameter) in function.parameters.enumerated() where names.contains(parameter.name) {
@@ -79,7 +88,7 @@ struct Call {
       let isVariadic = function.isVariadic && place == function.parameters.count - 1
       var value = "body.\(name)"
       if let given = shape.arguments.first(where: { $0.name == parameter.name }) {
-        value = "\(try text.parameter(isVariadic ? given.list : given.value))::\(type(of: parameter))"
+        value = try text.parameter(isVariadic ? given.list : given.value)
       } else {
         definitions.append("\(name) \(type(of: parameter))")
       }

@@ -77,7 +77,8 @@ final class Level {
     let target = child.relationship.target
     var source = target.sql
     if case .function(let name) = child.relationship.link {
-      source = "(SELECT * FROM \(name)(\(entry.wholeRow)) AS f\(Self.columnList(of: target)))"
+      let limit = child.relationship.isToOne ? " LIMIT 1" : ""
+      source = "(SELECT * FROM \(name)(\(entry.wholeRow)) AS f\(Self.columnList(of: target))\(limit))"
     }
     let level = try Level(target, from: source, child.syntax.selection, child.clauses, in: text)
     func equalities(_ key: Relationship.Key, _ near: Entry, _ far: Entry) -> [String] {
@@ -171,6 +172,7 @@ final class Level {
     if child.syntax.selection.isEmpty { return [] }
     let inner = try level(of: child)
     let query = try inner.query()
+    if query.labels.isEmpty { return [] }
     let alias = try text.newAlias()
     let members = query.members(of: alias)
     let isToOne = child.relationship.isToOne

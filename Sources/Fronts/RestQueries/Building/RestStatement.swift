@@ -22,6 +22,8 @@ package final class RestStatement: Sendable {
   package let isReadOnly: Bool
   /// Whether each row begins with the count of all rows, and with a column that is NULL where it stands for no row.
   package let hasCount: Bool
+  /// Whether it calls a function or may fire triggers, which can set `response.status` and `response.headers`.
+  package let mayChooseResponse: Bool
   let labels: [String]
   private let parameters: [Parameter]
 
@@ -52,6 +54,7 @@ package final class RestStatement: Sendable {
       source = try written.source()
       write = written
     }
+    mayChooseResponse = shape.target.isFunction || write?.mayFireTriggers == true
     form = source.form
     isReadOnly = source.isReadOnly
     guard let level = source.level else {

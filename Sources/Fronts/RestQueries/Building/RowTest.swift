@@ -4,26 +4,29 @@ import Values
 
 /// The filter of a subscription to changes, as `room=eq.7,author=neq.bot`.
 package struct ChangeFilter: Hashable, Sendable {
-  fileprivate var conditions: [Condition] = []
+  /// Equal for filters that differ only in their values.
+  package struct Form: Hashable, Sendable {
+    fileprivate var conditions: [Condition] = []
+    fileprivate var spelling = Spelling()
+  }
+
+  package private(set) var form = Form()
   fileprivate var values: [ArraySlice<UInt8>] = []
 
   package init(_ text: String) throws(RestError) {
     if text.isEmpty { return }
     var reader = ConditionReader(values: [], separator: "=")
     var scanner = Scanner(Array(text.utf8)[...], of: "filter")
-    conditions = try reader.list(&scanner)
+    form.conditions = try reader.list(&scanner)
+    form.spelling.note(text.utf8)
     try scanner.expectEnd()
     values = reader.values
   }
 
-  /// Equal for filters that differ only in their values.
-  package struct Form: Hashable, Sendable {
-    fileprivate var conditions: [Condition]
-  }
+  package var isEmpty: Bool { form.conditions.isEmpty }
 
-  package var isEmpty: Bool { conditions.isEmpty }
-
-  package var form: Form { Form(conditions: conditions) }
+  /// The names of the columns that it reads.
+  package var columns: [String] { form.conditions.flatMap(\.fieldNames) }
 }
 
 /// The query that tells which of some changed rows a subscriber gets: those that its role could select, and that pass its filter.

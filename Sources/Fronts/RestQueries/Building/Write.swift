@@ -1,3 +1,4 @@
+import Schema
 import Values
 
 /// The INSERT, UPDATE or DELETE of a request. The query of the answer reads the rows that it returns.
@@ -37,6 +38,8 @@ struct Write {
     }
   }
 
+  var mayFireTriggers: Bool { relation.object.map { !$0.triggers.isEmpty || !$0.isTable } ?? false }
+
   func source() throws(RestError) -> RestStatement.Source {
     guard shape.returnsRows || shape.groups.count > 1 else {
       // A filter on an embedding must not look as if it had chosen the rows.
@@ -74,15 +77,20 @@ struct Write {
     let returning = read == nil ? "" : " RETURNING \(returned)"
     guard let group else { return "DELETE FROM \(table)\(try condition(on: entry))\(returning)" }
     let columns = try self.columns(named: group.names)
+    // With `missing=default`, a column that is listed and not given gets its default, also in a row that is there.
+    let defaulted = try self.columns(named: shape.columns ?? []).filter { listed in
+      !columns.contains { $0.name.utf8.elementsEqual(listed.name.utf8) }
+    }
     if shape.method == .post {
       let list = columns.map(\.sql).joined(separator: ", ")
       return
         "INSERT INTO \(table) \(columns.isEmpty ? "" : "(\(list))") SELECT \(list) FROM \(try body(group, columns))"
-        + (try conflictClause(updating: columns)) + returning
+        + (try conflictClause(updating: columns + defaulted)) + returning
     }
     // SQL has no UPDATE without a column. It changes no row.
-    guard !columns.isEmpty else { return "SELECT \(returned) FROM \(table) WHERE false" }
-    let assignments = columns.map { "\($0.sql) = body.\($0.sql)" }.joined(separator: ", ")
+    guard !(columns + defaulted).isEmpty else { return "SELECT \(returned) FROM \(table) WHERE false" }
+    let assignments = (columns.map { "\($0.sql) = body.\($0.sql)" } + defaulted.map { "\($0.sql) = DEFAULT" }).joined(
+      separator: ", ")
     return "UPDATE \(table) SET \(assignments) FROM \(try body(group, columns))\(try condition(on: entry))\(returning)"
   }
 

@@ -103,8 +103,10 @@ struct RelationshipSearch {
     for near in bases {
       var seen: Set<TableID> = []
       let others = references(of: near.table).map(\.table) + catalog.snapshot.referencing(near.table.id)
-      for table in others where table.schema == schema && seen.insert(table.id).inserted {
-        let target = catalog.relation(table)
+      for table in others where seen.insert(table.id).inserted {
+        // A view of a table that refers to itself stands in for that table.
+        let target = table.id == near.table.id ? origin : catalog.relation(table)
+        guard target.schema == schema else { continue }
         for far in catalog.bases(of: target) {
           all += toParents(from: near, to: far, of: target).filter {
             if case .toParent(let key) = $0.link { key.constraint == name || key.near == [name] } else { false }

@@ -30,6 +30,7 @@ struct ClauseReader {
     let field = try scanner.field(named: name)
     try scanner.expectEnd()
     let value = parameter.value
+    shape.spelling.note(parameter.name)
     // A column may have the name of a reserved parameter.
     let isReserved = !isQuoted && field.path.isEmpty && Self.reserved.contains(name) && !ConditionReader.isFilter(value)
     guard isReserved else {
@@ -38,9 +39,11 @@ struct ClauseReader {
       }
       return shape.clauses.append(Clause(path: path, kind: .filter(try conditions.filter(on: field, value))))
     }
+    shape.spelling.note(value)
     switch (name, path.isEmpty) {
     case ("select", true): shape.selection = try SelectionReader.selection(value)
-    case ("columns", true): shape.columns = value.isEmpty ? [] : try SelectionReader.names(value)
+    // Clients send an empty list with a body that has no names.
+    case ("columns", true): shape.columns = value.isEmpty ? nil : try SelectionReader.names(value)
     case ("on_conflict", true): shape.conflictColumns = try SelectionReader.names(value)
     // The front has read the key already.
     case ("apikey", true): break
@@ -72,11 +75,14 @@ struct ClauseReader {
     arguments[place].values.append(value)
   }
 
+  /// The sum of two such counts cannot overflow.
+  private static let countMax = 1 << 61
+
   private static func count(_ text: ArraySlice<UInt8>, of name: String) throws(RestError) -> Int {
     guard let count = Int(String(decoding: text, as: UTF8.self)) else {
       throw RestError(400, "PGRST100", "\(name) must be a whole number")
     }
-    guard count >= 0 else { throw unsatisfiable("\(name) must not be negative.") }
+    guard (0...countMax).contains(count) else { throw unsatisfiable("\(name) must be from 0 to \(countMax).") }
     return count
   }
 
@@ -92,7 +98,7 @@ struct ClauseReader {
     else { throw Self.unsatisfiable("The header Range must be as 0-24, and must not end before it begins.") }
     let start = max(Int(first), offset ?? 0)
     var end = ends[1].isEmpty ? nil : Int(last) + 1
-    if let limit { end = min(end ?? .max, (offset ?? 0) + min(limit, .max - (offset ?? 0))) }
+    if let limit { end = min(end ?? .max, (offset ?? 0) + limit) }
     offset = start
     limit = end.map { max(0, $0 - start) }
   }

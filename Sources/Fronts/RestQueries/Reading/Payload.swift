@@ -45,15 +45,20 @@ struct Payload {
       }
     }
     groups = [Group(names: names, json: bytes)]
-    if usesDefaults, shape.columns != nil, shape.method == .post, !objects.isEmpty { try divide(objects, names) }
+    if usesDefaults, shape.columns != nil, !objects.isEmpty { try divide(objects, names) }
   }
 
   /// In order, and each once.
   private static func names(of value: JSONValue, unless listed: [String]? = nil) throws(RestError) -> [String] {
-    if let listed { return Set(listed).sorted() }
+    if let listed { return distinct(listed) }
     guard case .object(let members) = value else { return [] }
     guard members.count <= namesMax else { throw .limit("an object of the body has more than \(namesMax) names") }
-    return Set(members.map(\.name)).sorted()
+    return distinct(members.map(\.name))
+  }
+
+  private static func distinct(_ names: [String]) -> [String] {
+    let sorted = names.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    return sorted.indices.filter { $0 == 0 || !sorted[$0].utf8.elementsEqual(sorted[$0 - 1].utf8) }.map { sorted[$0] }
   }
 
   private mutating func divide(_ objects: [JSONValue], _ wanted: [String]) throws(RestError) {

@@ -28,14 +28,15 @@ package enum QueryString {
     bytes.reserveCapacity(text.count)
     var rest = text
     while let byte = rest.popFirst() {
-      guard byte == UInt8(ascii: "%") else {
+      // As in a browser, a % without two digits behind it stands for itself.
+      guard byte == UInt8(ascii: "%"), let high = rest.first.flatMap(digit),
+        let low = rest.dropFirst().first.flatMap(digit)
+      else {
         bytes.append(plusIsBlank && byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
         continue
       }
-      guard let high = rest.popFirst().flatMap(digit), let low = rest.popFirst().flatMap(digit) else {
-        throw RestError(400, "PGRST100", "a % in the address is not followed by two hexadecimal digits")
-      }
-      bytes.append(UInt8(high) << 4 | UInt8(low))
+      bytes.append(UInt8(high << 4 | low))
+      rest = rest.dropFirst(2)
     }
     guard !bytes.contains(0), String(validating: bytes, as: UTF8.self) != nil else {
       throw RestError(400, "PGRST100", "the address is not UTF-8, or has a NUL")

@@ -18,7 +18,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
   private let tls: TLSHandler?
   private let meter: InputMeter
   private let decoder = ByteToMessageHandler(HTTPRequestDecoder(leftOverBytesStrategy: .forwardBytes))
-  private let encoder = HTTPResponseEncoder()
+  private let writer: SocketWriter
   private let cancellation = Cancellation()
   private lazy var peer = Peer(
     address: ClientAddress(channel.remoteAddress), port: channel.remoteAddress?.port.flatMap { UInt16(exactly: $0) },
@@ -38,7 +38,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
   static func serve(_ channel: any Channel, by router: Router) throws {
     let connection = HTTPConnection(channel, router)
     let stages: [(any ChannelHandler)?] = [
-      connection.tls, connection.meter, connection.encoder, connection.decoder, connection,
+      connection.tls, connection.meter, connection.decoder, connection,
     ]
     try channel.pipeline.syncOperations.addHandlers(stages.compactMap { $0 })
     router.loop.spawn { await connection.run() }
@@ -50,6 +50,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     let gatekeeper = router.services.logins.gatekeeper
     tls = gatekeeper.files == nil ? nil : TLSHandler(server: { gatekeeper.accept(.http) })
     meter = InputMeter(of: router.services.memory)
+    writer = SocketWriter(channel)
   }
 
   // MARK: Input
@@ -62,10 +63,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
       if !fields.areThose(of: head.headers) { fields = HeaderFields(head.headers) }
       if idleTask != nil { allow(seconds: Limits.requestSeconds) }
       guard fields.contentLength ?? 0 <= Limits.bodyBytes else { return refuse(Self.tooLarge) }
-      if fields.expectsContinue, idleTask != nil {
-        let interim = HTTPResponseHead(version: .http1_1, status: .continue)
-        channel.writeAndFlush(HTTPServerResponsePart.head(interim), promise: nil)
-      }
+      if fields.expectsContinue, idleTask != nil { write(Response(status: 100).encoded()) }
     case .body(let part):
       guard body.count + part.readableBytes <= Limits.bodyBytes else { return refuse(Self.tooLarge) }
       body += part.readableBytesView
@@ -157,34 +155,27 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     return queue.popFirst()
   }
 
+  private func write(_ bytes: ByteBuffer) {
+    if tls == nil { writer.write(bytes) } else { channel.writeAndFlush(bytes, promise: nil) }
+  }
+
   /// Returns when the client has room for another answer.
-  private func send(_ response: Response, to request: HTTPRequestHead?, waits: Bool = false) async {
-    var headers = response.headers
-    if response.status != 204 { headers.add(name: "Content-Length", value: String(response.body.count)) }
-    headers.add(name: "Cache-Control", value: "no-store")
-    if request?.version == .http1_0, !waits { headers.add(name: "Connection", value: "keep-alive") }
-    let head = HTTPResponseHead(
-      version: .http1_1, status: HTTPResponseStatus(statusCode: response.status), headers: headers)
-    let pipeline = channel.pipeline.syncOperations
-    pipeline.write(NIOAny(HTTPServerResponsePart.head(head)), promise: nil)
-    if !response.body.isEmpty, request?.method != .HEAD {
-      pipeline.write(NIOAny(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer(bytes: response.body)))), promise: nil)
-    }
-    pipeline.writeAndFlush(NIOAny(HTTPServerResponsePart.end(nil)), promise: nil)
-    guard waits || !channel.isWritable else { return }
+  private func send(_ response: Response, to request: HTTPRequestHead?, isLast: Bool = false) async {
+    var response = response
+    if isLast || request?.version == .http1_0 { response.add("Connection", isLast ? "close" : "keep-alive") }
+    write(response.encoded(withBody: request?.method != .HEAD))
+    guard isLast || !channel.isWritable else { return }
     let unsent = MemoryShare(of: router.services.memory)
     guard unsent.holds(response.body.count) else { return channel.close(promise: nil) }
     allow(seconds: Limits.requestSeconds)
     // A client that has gone is noticed by `channelInactive`.
-    try? await channel.writeAndFlush(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer()))).get()
+    try? await channel.writeAndFlush(ByteBuffer()).get()
     unsent.hold(0)
   }
 
   private func sendLast(_ response: Response, to request: HTTPRequestHead?) async {
     takesInput = false
-    var last = response
-    last.headers.add(name: "Connection", value: "close")
-    await send(last, to: request, waits: true)
+    await send(response, to: request, isLast: true)
     guard request == nil else { return channel.close(promise: nil) }
     // The client may still be sending. To close now would reset the connection before it has read the refusal.
     meter.discardsInput = true
@@ -198,17 +189,15 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
       shouldUpgrade: { channel, _ in channel.eventLoop.makeSucceededFuture([:]) },
       upgradePipelineHandler: { channel, _ in channel.eventLoop.makeSucceededVoidFuture() })
     guard request.method == .GET, fields["upgrade"]?.lowercased() == "websocket", queue.isEmpty,
-      var headers = try? await handshake.buildUpgradeResponse(
+      let headers = try? await handshake.buildUpgradeResponse(
         channel: channel, upgradeRequest: request, initialResponseHeaders: [:]
       ).get()
     else { return false }
     guard channel.isActive else { return true }
-    headers.replaceOrAdd(name: "Connection", value: "upgrade")
-    let head = HTTPResponseHead(version: .http1_1, status: .switchingProtocols, headers: headers)
+    var response = Response(status: 101)
+    for (name, value) in headers { response.add(name, value) }
+    write(response.encoded())
     let pipeline = channel.pipeline.syncOperations
-    pipeline.write(NIOAny(HTTPServerResponsePart.head(head)), promise: nil)
-    pipeline.writeAndFlush(NIOAny(HTTPServerResponsePart.end(nil)), promise: nil)
-    pipeline.removeHandler(encoder, promise: nil)
     pipeline.removeHandler(self, promise: nil)
     WebSocket.serve(channel, upgrade, meter: meter)
     pipeline.removeHandler(decoder, promise: nil)

@@ -24,6 +24,10 @@ final class ChangeFeed: Sendable {
     var claimed: HybridTime?
     var isCatchingUp = false
     var isStopped = false
+
+    func has(_ member: Member) -> Bool {
+      current[ObjectIdentifier(member.channel)] != nil || late[ObjectIdentifier(member.channel)] != nil
+    }
   }
 
   /// The publication whose tables have subscribers, under Supabase's name.
@@ -37,6 +41,7 @@ final class ChangeFeed: Sendable {
   /// After so long without a window, the subscribers have to try another node.
   private static let stallNanoseconds: UInt64 = 20_000_000_000
   private static let positionNanoseconds: UInt64 = 2_000_000_000
+  private static let readingNanoseconds: UInt64 = 2_000_000_000
   private static let batchChangesMax = 256
 
   init(_ services: APIServices, _ visibility: Visibility) {
@@ -76,6 +81,7 @@ final class ChangeFeed: Sendable {
 
   func stop() async {
     state.withLock { $0.isStopped = true }
+    await visibility.stop()
     while state.withLock({ $0.claimed != nil || $0.isCatchingUp }) {
       await services.queryLoop.sleep(nanoseconds: Self.pauseNanoseconds)
     }
@@ -87,6 +93,7 @@ final class ChangeFeed: Sendable {
     var stream = stream(from: start)
     var readAt = services.now
     var toldAt = readAt
+    var watch = CatalogWatch()
     while hasMembers() {
       var members = state.withLock { Array($0.current.values) }
       var isQuiet = false
@@ -100,7 +107,7 @@ final class ChangeFeed: Sendable {
         readAt = services.now
         if readAt - toldAt > Self.positionNanoseconds {
           toldAt = readAt
-          Delivery.send(members.map { ($0.channel, Delivery(position: stream.position)) })
+          report(stream.position, to: members, checksTables: watch.sees(changeIn: services.catalog))
         }
       } catch  where !error.mayPassInStream || services.now - readAt > Self.stallNanoseconds {
         fail(members, with: error)
@@ -110,6 +117,21 @@ final class ChangeFeed: Sendable {
       await services.queryLoop.sleep(nanoseconds: Self.pauseNanoseconds)
       if isQuiet { await stream.awaitWrite() }
     }
+  }
+
+  /// - Parameter checksTables: whether to tell the members of a table that is gone, or not published any more.
+  private func report(_ position: StreamPosition, to members: [Member], checksTables: Bool) {
+    let published = checksTables ? try? PublishedTables(in: services.catalog) : nil
+    Delivery.send(
+      members.map { member in
+        var delivery = Delivery(position: position)
+        for binding in member.channel.request.bindings where published != nil {
+          do throws(SQLError) { _ = try published?.table(of: binding) } catch {
+            delivery.refusals.append((binding.id, error))
+          }
+        }
+        return (member.channel, delivery)
+      })
   }
 
   /// Without any, the first stream ends.
@@ -125,7 +147,7 @@ final class ChangeFeed: Sendable {
     while let (members, limit) = lateMembers(), let start = members.map(\.start).min() {
       let stream = known.flatMap { $0.position == start ? $0 : nil } ?? stream(from: start)
       known = stream
-      do throws(SQLError) { try await read(stream, through: limit, for: members) } catch {
+      do throws(SQLError) { try await read(stream, through: limit, for: members, isPatient: true) } catch {
         // History may be gone only for the earliest ones. The others get a stream of their own in the next round.
         let lost = members.filter { $0.start <= stream.position }
         fail(lost.isEmpty ? members : lost, with: error)
@@ -166,16 +188,25 @@ final class ChangeFeed: Sendable {
     return ChangeStream(order, from: position, through: services.node.gateway, on: services.node.configuration.node)
   }
 
+  /// - Parameter isPatient: whether to give the members time to read each batch. Otherwise a large transaction drops the slower ones.
   /// - Returns: whether there was any change.
   @discardableResult
-  private func read(_ stream: ChangeStream, through limit: HybridTime, for members: [Member]) async throws(SQLError)
-    -> Bool
+  private func read(_ stream: ChangeStream, through limit: HybridTime, for members: [Member], isPatient: Bool = false)
+    async throws(SQLError) -> Bool
   {
+    var members = members
     var batch: [RowChange] = []
     var batchBytes = 0
     var hasChanged = false
     func flush() async {
       if batch.isEmpty { return }
+      if hasChanged { members = state.withLock { state in members.filter(state.has) } }
+      let deadline = services.now + Self.readingNanoseconds
+      while isPatient, services.now < deadline,
+        members.contains(where: { $0.channel.outbox.unsentBytes > Limits.unsentBytes / 4 })
+      {
+        await services.queryLoop.sleep(nanoseconds: Self.pauseNanoseconds)
+      }
       let deliveries = await visibility.deliveries(of: exchange(&batch, with: []), to: members)
       for (channel, delivery) in deliveries where delivery.failure != nil { remove(channel) }
       Delivery.send(deliveries)

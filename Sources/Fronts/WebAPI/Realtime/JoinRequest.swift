@@ -24,9 +24,6 @@ struct JoinRequest: Sendable {
     guard configuration?["presence"]?["enabled"]?.isTrue != true else { throw .unsupported("presence") }
     guard configuration?["broadcast"]?["replay"]?.given == nil else { throw .unsupported("the replay of broadcasts") }
     let wanted = configuration?["postgres_changes"]?.elements ?? []
-    guard wanted.count <= Limits.bindings else {
-      throw SQLError(.programLimitExceeded, "a channel has \(Limits.bindings) entries of postgres_changes at most")
-    }
     topic = message.topic
     reference = message.joinReference ?? message.reference
     token = message.payload["access_token"]?.string

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOWebSocket
 import Runtime
+import Synchronization
 import Values
 
 /// Sends messages to one subscriber, and drops a subscriber that does not read them.
@@ -11,8 +12,11 @@ final class Outbox: @unchecked Sendable {
   let version: PhoenixMessage.Version
   private let services: APIServices
   private let share: MemoryShare
-  private var unsentBytes = 0
+  private let unsent = Atomic(0)
   private var isDropped = false
+
+  /// So much is not counted as memory of the node: most subscribers have less, and all of them share the count.
+  private static let freeBytes = 16 << 10
 
   init(_ socket: WebSocket, _ version: PhoenixMessage.Version, _ services: APIServices) {
     self.socket = socket
@@ -29,24 +33,35 @@ final class Outbox: @unchecked Sendable {
     send([ByteBuffer(bytes: frame.head + payload.description.utf8 + [frame.tail])])
   }
 
-  func send(_ messages: [ByteBuffer], isText: Bool = true) {
-    guard !isDropped, !messages.isEmpty else { return }
-    let count = messages.reduce(0) { $0 + $1.readableBytes }
-    // Only what the last messages have left behind shows that the client is slow.
-    guard unsentBytes <= Limits.unsentBytes, unsentBytes == 0 || share.holds(unsentBytes + count) else {
-      isDropped = true
-      services.dropCount.add(1, ordering: .relaxed)
-      return socket.close(.policyViolation, "the subscriber reads too slowly")
+  /// Read it on any thread.
+  var unsentBytes: Int { unsent.load(ordering: .relaxed) }
+
+  /// - Parameter messages: a lazy collection makes none beyond the limit.
+  func send(_ messages: some Collection<ByteBuffer>, isText: Bool = true) {
+    if isDropped { return }
+    var count = 0
+    for (place, message) in messages.enumerated() {
+      count += message.readableBytes
+      let total = unsent.add(message.readableBytes, ordering: .relaxed).newValue
+      guard total <= Self.freeBytes || total <= Limits.unsentBytes && share.holds(total) else { return drop() }
+      socket.write(message, isText: isText, then: place == messages.count - 1 ? promise(releasing: count) : nil)
     }
-    unsentBytes += count
+    if count > 0 { socket.flush() }
+  }
+
+  private func promise(releasing count: Int) -> EventLoopPromise<Void> {
     let done = socket.channel.eventLoop.makePromise(of: Void.self)
     done.futureResult.whenComplete { [self] _ in
-      unsentBytes -= count
-      if share.bytes > unsentBytes { share.hold(unsentBytes) }
+      let left = unsent.subtract(count, ordering: .relaxed).newValue
+      if share.bytes > left { share.hold(left) }
     }
-    for place in messages.indices {
-      socket.write(messages[place], isText: isText, then: place == messages.count - 1 ? done : nil)
-    }
-    socket.flush()
+    return done
+  }
+
+  private func drop() {
+    isDropped = true
+    services.dropCount.add(1, ordering: .relaxed)
+    socket.close(.policyViolation, "the subscriber reads too slowly")
+    socket.channel.closeFuture.whenComplete { [self] _ in share.hold(0) }
   }
 }

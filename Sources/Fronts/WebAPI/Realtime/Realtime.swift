@@ -27,8 +27,4 @@ final class Realtime: Sendable {
     return Response(upgrade)
   }
 
-  func stop() async {
-    await changes.stop()
-    await visibility.stop()
-  }
 }

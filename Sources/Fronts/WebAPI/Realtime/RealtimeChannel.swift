@@ -15,7 +15,7 @@ final class RealtimeChannel: @unchecked Sendable {
   let loop: any Loop
   private let token: Mutex<String>
   private let peer: Peer
-  private let outbox: Outbox
+  let outbox: Outbox
   private let realtime: Realtime
   private let changeFrame: (head: [UInt8], tail: UInt8)
   private var start: StreamPosition?
@@ -136,7 +136,7 @@ final class RealtimeChannel: @unchecked Sendable {
   func take(_ delivery: Delivery) {
     guard isJoined else { return }
     outbox.send(
-      delivery.changes.map { binding, data in
+      delivery.changes.lazy.map { [changeFrame] binding, data in
         var message = ByteBuffer()
         message.reserveCapacity(changeFrame.head.count + data.count + 32)
         message.writeBytes(changeFrame.head)

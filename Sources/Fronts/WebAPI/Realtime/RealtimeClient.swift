@@ -107,6 +107,12 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
         .programLimitExceeded, "ChannelRateLimitReached: a connection has \(Limits.channels) channels at most")
     }
     let request = try JoinRequest(message)
+    let bindingCount = channels.values.filter(\.isJoined).reduce(request.bindings.count) {
+      $0 + $1.request.bindings.count
+    }
+    guard bindingCount <= Limits.bindings else {
+      throw SQLError(.programLimitExceeded, "a connection has \(Limits.bindings) entries of postgres_changes at most")
+    }
     let channel = RealtimeChannel(request, token: request.token ?? token, from: peer, outbox, on: loop, realtime)
     try await channel.check()
     if isClosed { return }

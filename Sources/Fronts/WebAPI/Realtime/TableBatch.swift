@@ -1,5 +1,6 @@
 import Changes
 import Keys
+import RestQueries
 import Schema
 import Values
 
@@ -11,8 +12,7 @@ final class TableBatch {
   let places: [Int]
   /// The numbers of the old rows of updates, by the places of their changes.
   private(set) var oldNumbers: [Int: Int] = [:]
-  /// The parameter of a `RowTest`.
-  private(set) var rows: Result<ArraySlice<UInt8>, SQLError> = .success([])
+  private var rows: [Row]
   private let columns: [ColumnDescriptor]
   private let catalogVersion: UInt64
 
@@ -24,20 +24,29 @@ final class TableBatch {
     self.places = places
     catalogVersion = catalog.version
     columns = catalog.presented(table).columns
-    var all = places.map { batch[$0].subject }
+    rows = places.map { batch[$0].subject }
     for place in places {
       guard let old = batch[place].revealedOld else { continue }
-      all.append(old)
-      oldNumbers[place] = all.count
+      rows.append(old)
+      oldNumbers[place] = rows.count
     }
-    rows = Result { () throws(SQLError) in try texts(of: all) }
+  }
+
+  /// The parameter of a `RowTest`. Without row security it has only the columns that the filters read.
+  func rows(for filters: some Sequence<ChangeFilter>) -> Result<ArraySlice<UInt8>, SQLError> {
+    let wanted = table.traits.hasRowSecurity ? nil : Set(filters.flatMap(\.columns))
+    return Result { () throws(SQLError) in try texts(ofColumns: wanted) }
   }
 
   /// A column keeps its number while its name and its type change.
-  private func texts(of rows: [Row]) throws(SQLError) -> ArraySlice<UInt8> {
+  private func texts(ofColumns wanted: Set<String>?) throws(SQLError) -> ArraySlice<UInt8> {
     let former = Dictionary(uniqueKeysWithValues: changed.allColumns.map { ($0.number, $0) })
     var readers: [(Row) -> String?] = []
     for (place, column) in columns.enumerated() where !column.isHidden {
+      guard wanted?.contains(column.name) ?? true else {
+        readers.append { _ in nil }
+        continue
+      }
       if let old = former[place + 1] {
         readers.append { [changed] row in row[old.position].isNull ? nil : changed.text(of: old, in: row) }
         continue

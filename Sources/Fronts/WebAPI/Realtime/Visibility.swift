@@ -20,6 +20,13 @@ final class Visibility: @unchecked Sendable {
     var filter: ChangeFilter
   }
 
+  private struct Asked {
+    var question: Question
+    var caller: Caller
+    /// How many questions its socket has asked before it.
+    var rank: Int
+  }
+
   /// A binding that covers a table of the batch.
   private struct Interest {
     var binding: Binding
@@ -54,9 +61,12 @@ final class Visibility: @unchecked Sendable {
   func check(_ request: JoinRequest, for caller: Caller) async throws(SQLError) {
     try await pool.loop.compute { [self] () throws(SQLError) in
       let catalog = services.catalog
-      let published = try PublishedTables(in: catalog, rights: services.facts.rights(of: caller.roleID, in: catalog))
+      let published = try PublishedTables(in: catalog)
+      let rights = services.facts.rights(of: caller.roleID, in: catalog)
+      if let since = request.since { try published.requireSameDefinitions(since: since.time) }
       for binding in request.bindings {
-        guard let table = try published.check(binding, since: request.since?.time) else { continue }
+        guard let table = try published.table(of: binding) else { continue }
+        try published.requireSelectable(binding.columns ?? [], of: table, by: rights)
         _ = try await passing(Array("[]".utf8)[...], filteredCount: 0, of: table, binding.filter, for: caller)
       }
     }
@@ -83,7 +93,8 @@ final class Visibility: @unchecked Sendable {
     }
     var results: [(RealtimeChannel, Delivery)] = []
     var numbers: [Question: Int] = [:]
-    var questions: [(Question, Caller)] = []
+    var questions: [Asked] = []
+    var ranks: [ObjectIdentifier: Int] = [:]
     var audience: [(member: ChangeFeed.Member, role: RoleID, interests: [Interest])] = []
     for member in members where member.start <= batch[batch.count - 1].transaction.commit {
       var caller: Caller?
@@ -100,11 +111,14 @@ final class Visibility: @unchecked Sendable {
               table: place, role: known.roleID,
               token: table.table.traits.hasRowSecurity ? known.token.map(ObjectIdentifier.init) : nil,
               filter: binding.filter)
+            let rank = ranks[ObjectIdentifier(member.channel.outbox)] ?? 0
+            ranks[ObjectIdentifier(member.channel.outbox)] = rank + 1
             let number = numbers[question] ?? questions.count
             if number == questions.count {
               numbers[question] = number
-              questions.append((question, known))
+              questions.append(Asked(question: question, caller: known, rank: rank))
             }
+            questions[number].rank = min(rank, questions[number].rank)
             interests.append(Interest(binding: binding, table: place, question: number))
           }
         }
@@ -145,26 +159,31 @@ final class Visibility: @unchecked Sendable {
     return results
   }
 
-  private func answers(to questions: [(Question, Caller)], about tables: [TableBatch]) async
-    -> [Result<Set<Int>, SQLError>]
-  {
-    let inputs = tables.map { (table: $0.table, rows: $0.rows, count: $0.places.count) }
+  /// The questions of the sockets with the fewest come first, so a socket with many takes time only from itself.
+  private func answers(to questions: [Asked], about tables: [TableBatch]) async -> [Result<Set<Int>, SQLError>] {
+    let inputs = tables.indices.map { place in
+      let filters = questions.lazy.filter { $0.question.table == place }.map(\.question.filter)
+      return (table: tables[place].table, rows: tables[place].rows(for: filters), count: tables[place].places.count)
+    }
+    let order = questions.indices.sorted { questions[$0].rank < questions[$1].rank }
+    let deadline = services.now + Limits.batchSeconds * 1_000_000_000
     return await withTaskGroup(of: [(Int, Result<Set<Int>, SQLError>)].self) { group in
       for first in 0..<min(Self.width, questions.count) {
         group.addTask { [self] in
           var answers: [(Int, Result<Set<Int>, SQLError>)] = []
-          for place in stride(from: first, to: questions.count, by: Self.width) {
-            let (question, caller) = questions[place]
-            let input = inputs[question.table]
+          for place in stride(from: first, to: order.count, by: Self.width).map({ order[$0] }) {
+            let asked = questions[place]
+            let input = inputs[asked.question.table]
             do throws(SQLError) {
+              guard services.now < deadline else { throw Self.tooSlow }
               let numbers = try await passing(
-                try input.rows.get(), filteredCount: input.count, of: input.table, question.filter, for: caller)
+                try input.rows.get(), filteredCount: input.count, of: input.table, asked.question.filter,
+                for: asked.caller)
               answers.append((place, .success(numbers)))
             } catch {
               answers.append((place, .failure(error)))
             }
-            // The loop serves its sockets between the jobs of its timers.
-            if answers.count.isMultiple(of: 8) { await pool.loop.sleep(nanoseconds: 1) }
+            await Task.yield()
           }
           return answers
         }
@@ -172,6 +191,10 @@ final class Visibility: @unchecked Sendable {
       return await group.reduce(into: []) { $0 += $1 }.sorted { $0.0 < $1.0 }.map(\.1)
     }
   }
+
+  private static let tooSlow = SQLError(
+    .configurationLimitExceeded,
+    "the filters and policies of a batch of changes take more than \(Limits.batchSeconds) s")
 
   /// The numbers of the rows that a caller could select, and that pass a filter.
   private func passing(

@@ -12,7 +12,7 @@ struct RestRun {
   let preferences: Preferences
   let media: MediaType
 
-  /// Reads what a function has said of the response.
+  /// Reads what a function or a trigger has said of the response.
   private static let responseQuery =
     "SELECT pg_catalog.current_setting('response.status'), pg_catalog.current_setting('response.headers')"
 
@@ -34,7 +34,7 @@ struct RestRun {
       statement.form != .nothing || media.kind == .object || preferences.affectedMax != nil || preferences.rollsBack
     var answer = AnswerWriter(for: statement, as: media)
     let tag = try await session.run(
-      name, statement.parameters(for: parsed.values), mayCommit: !isFunction && !(isWrite && isChecked)
+      name, statement.parameters(for: parsed.values), mayCommit: !statement.mayChooseResponse && !(isWrite && isChecked)
     ) { rows, columns, settings throws(SQLError) in
       for row in rows {
         try answer.add(row, columns: columns, settings: settings)
@@ -42,7 +42,7 @@ struct RestRun {
       }
     }
     var chosen: Row = []
-    if isFunction {
+    if statement.mayChooseResponse {
       try await session.parse(Self.responseQuery)
       try await session.run("", [], mayCommit: false) { rows, _, _ in chosen = rows.first ?? [] }
     }
@@ -82,9 +82,11 @@ struct RestRun {
     if isWrite, parsed.shape.method == .post { status = 201 }
     if preferences.counts, !isWrite, statement.hasCount {
       guard first <= total else {
-        throw RestError(
+        var error = RestError(
           416, "PGRST103", "Requested range not satisfiable",
           details: "An offset of \(first) was requested, but there are only \(total) rows.")
+        error.headers = [("Content-Range", "*/\(total)")]
+        throw error
       }
       if rowCount < total { status = 206 }
     }
@@ -92,17 +94,12 @@ struct RestRun {
       hasBody ? Response(status: status, body: answer.finish(), type: media.header) : Response(status: status)
     let hasRange = rowCount > 0 && (!isWrite || parsed.shape.method == .patch)
     let range = hasRange ? String(first) + "-" + String(first + rowCount - 1) : "*"
-    response.headers.add(name: "Content-Range", value: range + (preferences.counts ? "/\(total)" : "/*"))
+    response.add("Content-Range", range + (preferences.counts ? "/\(total)" : "/*"))
     if !preferences.applied.isEmpty {
-      response.headers.add(name: "Preference-Applied", value: preferences.applied.joined(separator: ", "))
+      response.add("Preference-Applied", preferences.applied.joined(separator: ", "))
     }
     return response
   }
-
-  /// These frame the message, or keep other origins out.
-  private static let reservedHeaders = [
-    "content-length", "transfer-encoding", "connection", "upgrade", "access-control-",
-  ]
 
   /// - Parameter settings: `response.status` and `response.headers`.
   private static func apply(_ settings: Row, to response: inout Response) throws(RestError) {
@@ -114,19 +111,11 @@ struct RestRun {
       if status == 204 || status == 304 { response.body = [] }
     }
     guard case .text(let text)? = settings.last, !text.isEmpty else { return }
-    let malformed = RestError(
-      500, "PGRST111", "response.headers must be a JSON array of objects, each with one header that a function may set")
-    guard let elements = (try? JSONValue.parse(text, depthMax: 4))?.elements else { throw malformed }
+    guard let elements = (try? JSONValue.parse(text, depthMax: 4))?.elements else { throw Response.badHeader }
     for element in elements {
-      guard case .object(let members) = element, members.count == 1, let value = members[0].value.string else {
-        throw malformed
-      }
-      let name = members[0].name.lowercased()
-      guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-" || $0 == "_") }),
-        !reservedHeaders.contains(where: name.hasPrefix), value.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7f })
-      else { throw malformed }
-      if name == "content-type" { response.headers.remove(name: name) }
-      response.headers.add(name: members[0].name, value: value)
+      guard case .object(let members) = element, members.count == 1, let value = members[0].value.string,
+        response.addChosen(members[0].name, value)
+      else { throw Response.badHeader }
     }
   }
 }

@@ -41,7 +41,7 @@ final class PooledSession: @unchecked Sendable {
     case .rest(let schema, let isReadOnly, let timeZone):
       factory.servesBearers = true
       let path = SQLText.quotedIdentifier(services.settings.schemas[schema]) + ", public, extensions"
-      settings.append(("search_path", path))
+      settings += [("search_path", path), ("role", role)]
       if isReadOnly { settings.append(("default_transaction_read_only", "on")) }
       if let timeZone { settings.append(("timezone", timeZone)) }
     case .sql(let name, let options, _):
@@ -108,7 +108,7 @@ final class PooledSession: @unchecked Sendable {
   /// Sets what functions and policies may read of the request. All requests of a key name the same settings in the same order.
   func describe(_ request: [(name: String, value: String)]) {
     for (place, setting) in request.enumerated()
-    where place >= described.count || !described[place].value.utf8.elementsEqual(setting.value.utf8) {
+    where place >= described.count || !described[place].value.hasBytes(of: setting.value) {
       changes.append(setting)
     }
     described = request
@@ -192,5 +192,12 @@ final class PooledSession: @unchecked Sendable {
       _ = session.readiness()
       throw error
     }
+  }
+}
+
+extension String {
+  /// `==` alone would also take another spelling of a letter, and a comparison of all bytes is slow.
+  fileprivate func hasBytes(of other: String) -> Bool {
+    self == other && (utf8Span.isKnownASCII && other.utf8Span.isKnownASCII || utf8.elementsEqual(other.utf8))
   }
 }

@@ -37,18 +37,19 @@ package struct ExtentTerms {
       + extent.stored
   }
 
-  /// The terms of all extents that meet a window, and of those without dimensions. The window is open in a dimension that it lacks.
+  /// The terms of all extents that meet a window. The window is open in a dimension that it lacks.
   func ranges(meeting given: Extent) -> [TermRange] {
     var window = given.rounded
     for axis in 0..<3 {
       window.low[axis] = axis < given.dimensions ? Double(Float(window.low[axis]).nextDown) : -.infinity
       if axis >= given.dimensions { window.high[axis] = .infinity }
     }
-    var ranges = [TermRange(first: [0], last: [0, 0xff])]
+    // An empty shape is related only to empty ones. A cube without dimensions may be related to any other.
+    let isShape = families.count == 1
+    var ranges = isShape && given.dimensions > 0 ? [] : [TermRange(first: [0], last: [0, 0xff])]
     let corner = place(window.low)
     let high = place(window.high)
-    // An empty shape is related only to empty ones.
-    for dimensions in families where given.dimensions > 0 || families.count > 1 {
+    for dimensions in families where given.dimensions > 0 || !isShape {
       for size in classes {
         let low = corner &- pointwiseMin(corner, Place(repeating: 1 << size - 1))
         ranges += Self.cells(from: low, to: high, dimensions, inClass: size)

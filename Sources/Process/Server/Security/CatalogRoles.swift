@@ -18,6 +18,8 @@ struct CatalogRoles: RoleSource, TokenRoles {
 
   func isMember(_ user: String, of role: String) -> Bool { node.catalog.current.isMember(user, of: role) }
 
+  var version: UInt64 { node.catalog.current.version }
+
   func mayBeNamedByToken(_ name: String) -> Bool {
     let catalog = node.catalog.current
     guard let role = catalog.roleObject(named: name), let grantee = catalog.roleObject(named: TokenSettings.grantee),

@@ -292,9 +292,12 @@ package struct ExpressionBinder {
     {
       parameters.domains[index] = declared.id
     }
+    // A field of `json_to_record`, and a parameter of a domain, are input. A value that is too long is an error there.
+    var isInput = if case .call(let call) = operand { call.name.last == "apus_json_field" } else { false }
+    if case .parameter(let index, _) = bound, let declared, parameters.domains[index] == declared.id { isInput = true }
     // What is wrong inside a literal is shown there.
     var value = try coerce(
-      castOf18(bound, to: target) ?? bound, to: target, .explicit,
+      castOf18(bound, to: target) ?? bound, to: target, isInput ? .assignment : .explicit,
       at: isLiteral(operand) ? operand.location : location ?? type.location)
     // A literal has the collation of its type, which for `name` is not the database's.
     if isLiteral(operand), target.kind.holdsNames, let own = try context.defaultCollation(of: target.kind) {

@@ -95,7 +95,8 @@ extension StatementBinder {
     case .insert(var insert):
       guard let top = try openViews(insert.relation, action: "insert into") else { return change }
       if insert.columns.isEmpty, let source = insert.source {
-        let count = source.values.first?.count ?? source.columnCount ?? .max
+        let hasNoColumns = source.items.isEmpty && source.setOperation == nil
+        let count = source.values.first?.count ?? source.columnCount ?? (hasNoColumns ? 0 : .max)
         insert.columns = top.columns.prefix(count).map { TargetSyntax(name: $0.name, value: .defaultValue(at: nil)) }
       }
       for view in written.views {

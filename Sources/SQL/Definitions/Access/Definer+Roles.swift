@@ -53,6 +53,7 @@ extension Definer {
   func altered(_ syntax: RoleSyntax, _ options: [OptionSyntax]) async throws(SQLError) -> TableDescriptor {
     var object = try role(syntax)
     try Self.requireUnreserved(object.name, detail: "Cannot alter reserved roles.")
+    try requireNoBearer(of: object)
     var role = object.role ?? RoleDescriptor()
     let names = options.map(\.name)
     if role.isSuperuser || names.contains("superuser") {
@@ -75,6 +76,12 @@ extension Definer {
     }
     object.role = role
     return object
+  }
+
+  /// The bearers of tokens share their role. A password would outlast the token, and a stored setting would reach the others.
+  private func requireNoBearer(of role: TableDescriptor) throws(SQLError) {
+    guard settings.hasToken, role.id == settings.role || role.id == settings.sessionRole else { return }
+    throw .denied("permission denied to alter role \"\(role.name)\" with a token")
   }
 
   func renamed(role name: String, to new: String) throws(SQLError) -> TableDescriptor {
@@ -193,6 +200,7 @@ extension Definer {
     let role = try syntax.map { syntax throws(SQLError) in try self.role(syntax) }
     if let role {
       try Self.requireUnreserved(role.name, detail: "Cannot alter reserved roles.")
+      try requireNoBearer(of: role)
       if role.role?.isSuperuser == true { try rights.requireSuperuser(to: "alter superusers") }
       guard rights.manages(role.id) || role.id == settings.role else { throw .denied("permission denied") }
     }

@@ -82,3 +82,7 @@ SELECT (ROW('a', NULL)::worded).word
 SELECT '("",)'::worded -- fails
 DROP TYPE couple CASCADE
 SELECT * FROM pairs
+CREATE DOMAIN three_letters AS varchar(3)
+SELECT * FROM json_to_record('{"x": "abc"}') AS given(x three_letters)
+SELECT * FROM json_to_record('{"x": "abcd"}') AS given(x three_letters) -- fails
+SELECT * FROM jsonb_to_recordset('[{"x": ["abcd"]}]') AS given(x three_letters[]) -- fails
