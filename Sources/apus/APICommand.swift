@@ -37,7 +37,8 @@ struct APICommand: ParsableCommand {
             CREATE SCHEMA auth;
             GRANT USAGE ON SCHEMA auth TO anon, authenticated, service_role;
             CREATE FUNCTION auth.jwt() RETURNS jsonb LANGUAGE sql STABLE RETURN \(claims);
-            CREATE FUNCTION auth.uid() RETURNS uuid LANGUAGE sql STABLE RETURN (auth.jwt() ->> 'sub')::uuid;
+            CREATE FUNCTION auth.uid() RETURNS uuid LANGUAGE sql STABLE
+              RETURN coalesce(nullif(pg_catalog.current_setting('request.jwt.claim.sub', true), ''), auth.jwt() ->> 'sub')::uuid;
             CREATE FUNCTION auth.role() RETURNS text LANGUAGE sql STABLE RETURN auth.jwt() ->> 'role';
             GRANT ALL ON ALL TABLES IN SCHEMA public TO service_role;
             GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO service_role;

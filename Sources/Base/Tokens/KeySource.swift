@@ -36,7 +36,8 @@ struct KeySource: Sendable {
       // As a secret, a public key would let everybody sign.
       let pem = "-----BEGIN PUBLIC KEY-----\n\(text)\n-----END PUBLIC KEY-----\n"
       guard !text.contains(where: \.isWhitespace), !text.hasPrefix("["), PublicKey(pem: pem) == nil else {
-        throw SecurityError("the secret in \(location) has a blank, or is a public key in another form than PEM or a key set")
+        throw SecurityError(
+          "the secret in \(location) has a blank, or is a public key in another form than PEM or a key set")
       }
       keys = [key]
     }

@@ -5,6 +5,8 @@ import Values
 /// A JSON Web Token (RFC 7519) whose signature, issuer and audience are right.
 package final class Token: Sendable {
   package let role: String
+  /// Its claim `sub`; empty without one.
+  package let subject: String
   /// A JSON object.
   package let claims: String
   /// In seconds since the Unix epoch.
@@ -39,6 +41,7 @@ package final class Token: Sendable {
     self.role = role
     self.expiry = expiry
     self.start = start
+    subject = payload["sub"]?.textValue ?? ""
     claims = payload.description
   }
 

@@ -68,7 +68,8 @@ struct TokenTests {
   @Test(
     "A file that cannot be used names the cause",
     arguments: [
-      ("short", "32 bytes or more"), (secret + " ", "has a blank"), (secret + "\n" + secret, "one line"), (#"{"keys": ["#, "not a key set"),
+      ("short", "32 bytes or more"), (secret + " ", "has a blank"), (secret + "\n" + secret, "one line"),
+      (#"{"keys": ["#, "not a key set"),
       (#"{"keys": [{"kty": "RSA", "n": "AQAB", "e": "AQAB"}]}"#, "no key for signatures"),
       ("-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----", "no PUBLIC KEY"),
     ])

@@ -3,7 +3,7 @@
 import struct
 
 from parts.regression.client import data_row, fields, message
-from parts.web.scene import ANN, PATIENCE, Reply, Scene, same
+from parts.web.scene import ANN, BOB, PATIENCE, Reply, Scene, same
 
 HEADERS = {"Neon-Raw-Text-Output": "true", "Neon-Array-Mode": "true"}
 
@@ -34,7 +34,7 @@ def through_socket(scene: Scene, user: str, secret: str, sql: str) -> object:
 
 def check(scene: Scene) -> None:
     scene.sql(
-        "CREATE ROLE edge LOGIN PASSWORD 'p@ss' ROLE authenticator; ALTER ROLE edge SET request.jwt.claim.sub = 'stored';"
+        f"CREATE ROLE edge LOGIN PASSWORD 'p@ss' ROLE authenticator; ALTER ROLE edge SET request.jwt.claim.sub = '{BOB}';"
         "GRANT USAGE ON SCHEMA auth TO edge; CREATE TABLE jobs (id int PRIMARY KEY); GRANT ALL ON jobs TO edge"
     )
     edge = "edge:p%40ss"
@@ -70,8 +70,8 @@ def check(scene: Scene) -> None:
         same(post(scene, f"{user}:{secret}", {"query": "SELECT 1"}).refusal, (400, state), user)
         same(through_socket(scene, user, secret, "SELECT 1"), state, user)
     who = "SELECT auth.uid(), current_setting('request.jwt.claim.sub', true)"
-    same(post(scene, "edge", {"query": who}, token).json["rows"], [[ANN, None]])
-    same(post(scene, edge, {"query": who}).json["rows"], [[None, "stored"]])
+    same(post(scene, "edge", {"query": who}, token).json["rows"], [[ANN, ANN]])
+    same(post(scene, edge, {"query": who}).json["rows"], [[BOB, BOB]])
     same(through_socket(scene, "edge", token, who), [(ANN, None)])
     for sql in ("SET request.jwt.claims = '{}'", "ALTER ROLE edge PASSWORD 'mine'", "ALTER ROLE edge SET search_path = mine"):
         same(through_socket(scene, "edge", token, sql), "42501", sql)

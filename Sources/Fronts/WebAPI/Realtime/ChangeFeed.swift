@@ -97,6 +97,7 @@ final class ChangeFeed: Sendable {
     while hasMembers() {
       var members = state.withLock { Array($0.current.values) }
       var isQuiet = false
+      let next = services.now + Self.pauseNanoseconds
       do throws(SQLError) {
         let limit = try await services.node.gateway.timeForBackup()
         members = state.withLock { state in
@@ -114,7 +115,7 @@ final class ChangeFeed: Sendable {
         stream = self.stream(from: StreamPosition(after: state.withLock(\.claimed) ?? stream.time))
         readAt = services.now
       } catch {}
-      await services.queryLoop.sleep(nanoseconds: Self.pauseNanoseconds)
+      await services.queryLoop.sleep(nanoseconds: next - min(next, services.now))
       if isQuiet { await stream.awaitWrite() }
     }
   }

@@ -9,7 +9,7 @@ import Values
 
 /// Decides which changed rows and columns each subscriber gets, by queries under its own role and claims.
 final class Visibility: @unchecked Sendable {
-  // `@unchecked`: only the pool's loop uses the variables.
+  // `@unchecked`: only the services' query loop uses the variables.
 
   /// Subscribers with the same question share one query.
   private struct Question: Hashable {
@@ -40,26 +40,24 @@ final class Visibility: @unchecked Sendable {
   }
 
   private let services: APIServices
-  private let pool: SessionPool
+  private let tester: RowTester
   private var tests: [TestKey: RowTest] = [:]
   private var watch = CatalogWatch()
 
-  /// So many queries run at a time, as a policy may wait for other nodes.
-  private static let width = 8
   private static let testsMax = 1_000
 
   init(_ services: APIServices) {
     self.services = services
-    pool = SessionPool(on: services.node.runtime.loops[services.node.runtime.loops.count - 1], services)
+    tester = RowTester(services)
   }
 
-  func stop() async { await pool.loop.spawn { await self.pool.stop() }.value }
+  func stop() async { await tester.stop() }
 
   // MARK: At a join
 
   /// - Throws: where a binding could never get a change.
   func check(_ request: JoinRequest, for caller: Caller) async throws(SQLError) {
-    try await pool.loop.compute { [self] () throws(SQLError) in
+    try await services.queryLoop.compute { [self] () throws(SQLError) in
       let catalog = services.catalog
       let published = try PublishedTables(in: catalog)
       let rights = services.facts.rights(of: caller.roleID, in: catalog)
@@ -67,7 +65,8 @@ final class Visibility: @unchecked Sendable {
       for binding in request.bindings {
         guard let table = try published.table(of: binding) else { continue }
         try published.requireSelectable(binding.columns ?? [], of: table, by: rights)
-        _ = try await passing(Array("[]".utf8)[...], filteredCount: 0, of: table, binding.filter, for: caller)
+        let probe = try query(on: Array("[]".utf8)[...], filteredCount: 0, of: table, binding.filter, for: caller)
+        _ = try await tester.run([.success(probe)])[0].get()
       }
     }
   }
@@ -76,7 +75,7 @@ final class Visibility: @unchecked Sendable {
 
   func deliveries(of batch: [RowChange], to members: [ChangeFeed.Member]) async -> [(RealtimeChannel, Delivery)] {
     do throws(SQLError) {
-      return try await pool.loop.compute { [self] () throws(SQLError) in try await decide(batch, members) }
+      return try await services.queryLoop.compute { [self] () throws(SQLError) in try await decide(batch, members) }
     } catch {
       return members.map { ($0.channel, Delivery(failure: error)) }
     }
@@ -161,65 +160,40 @@ final class Visibility: @unchecked Sendable {
 
   /// The questions of the sockets with the fewest come first, so a socket with many takes time only from itself.
   private func answers(to questions: [Asked], about tables: [TableBatch]) async -> [Result<Set<Int>, SQLError>] {
-    let inputs = tables.indices.map { place in
-      let filters = questions.lazy.filter { $0.question.table == place }.map(\.question.filter)
-      return (table: tables[place].table, rows: tables[place].rows(for: filters), count: tables[place].places.count)
+    let rows = tables.indices.map { place in
+      tables[place].rows(for: questions.lazy.filter { $0.question.table == place }.map(\.question.filter))
     }
     let order = questions.indices.sorted { questions[$0].rank < questions[$1].rank }
-    let deadline = services.now + Limits.batchSeconds * 1_000_000_000
-    return await withTaskGroup(of: [(Int, Result<Set<Int>, SQLError>)].self) { group in
-      for first in 0..<min(Self.width, questions.count) {
-        group.addTask { [self] in
-          var answers: [(Int, Result<Set<Int>, SQLError>)] = []
-          for place in stride(from: first, to: order.count, by: Self.width).map({ order[$0] }) {
-            let asked = questions[place]
-            let input = inputs[asked.question.table]
-            do throws(SQLError) {
-              guard services.now < deadline else { throw Self.tooSlow }
-              let numbers = try await passing(
-                try input.rows.get(), filteredCount: input.count, of: input.table, asked.question.filter,
-                for: asked.caller)
-              answers.append((place, .success(numbers)))
-            } catch {
-              answers.append((place, .failure(error)))
-            }
-            await Task.yield()
-          }
-          return answers
-        }
+    let queries = order.map { place in
+      let question = questions[place].question
+      let batch = tables[question.table]
+      return Result { () throws(SQLError) in
+        try query(
+          on: try rows[question.table].get(), filteredCount: batch.places.count, of: batch.table, question.filter,
+          for: questions[place].caller)
       }
-      return await group.reduce(into: []) { $0 += $1 }.sorted { $0.0 < $1.0 }.map(\.1)
+    }
+    return zip(order, await tester.run(queries)).sorted { $0.0 < $1.0 }.map { place, answer in
+      answer.mapError { error in
+        // The message of an error may quote a value of a row that the subscriber must not see.
+        let reason = Self.reasons[error.state] ?? "a policy or the filter has failed"
+        let table = tables[questions[place].question.table].table.name
+        return SQLError(error.state, "\(reason) for the changes of table \(table) (SQLSTATE \(error.state.code))")
+      }
     }
   }
 
-  private static let tooSlow = SQLError(
-    .configurationLimitExceeded,
-    "the filters and policies of a batch of changes take more than \(Limits.batchSeconds) s")
+  private static let reasons: [SQLState: String] = [
+    .insufficientPrivilege: "permission denied", .configurationLimitExceeded: "the filters and policies take too long",
+  ]
 
-  /// The numbers of the rows that a caller could select, and that pass a filter.
-  private func passing(
-    _ rows: ArraySlice<UInt8>, filteredCount: Int, of table: TableDescriptor, _ filter: ChangeFilter, for caller: Caller
-  ) async throws(SQLError) -> Set<Int> {
+  private func query(
+    on rows: ArraySlice<UInt8>, filteredCount: Int, of table: TableDescriptor, _ filter: ChangeFilter,
+    for caller: Caller
+  ) throws(SQLError) -> RowTester.Query {
     let test = try test(of: table, filter.form)
-    let session = try await pool.take(.rowTests, for: caller, from: nil, Cancellation())
-    var numbers: Set<Int> = []
-    var failure: SQLError?
-    do throws(SQLError) {
-      let name = try await session.prepare(test.sql, for: test)
-      try await session.run(name, test.parameters(rows: rows, filteredCount: filteredCount, filter), mayCommit: true) {
-        rows, _, _ throws(SQLError) in
-        for row in rows { numbers.insert(Int(try row[0].integer())) }
-      }
-      try await session.commit()
-    } catch {
-      failure = error
-    }
-    await pool.giveBack(session)
-    guard let failure else { return numbers }
-    if filteredCount == 0 { throw failure }
-    // The message of an error may quote a value of a row that the subscriber must not see.
-    let reason = failure.state == .insufficientPrivilege ? "permission denied" : "a policy or the filter has failed"
-    throw SQLError(failure.state, "\(reason) for the changes of table \(table.name) (SQLSTATE \(failure.state.code))")
+    return RowTester.Query(
+      test: test, parameters: test.parameters(rows: rows, filteredCount: filteredCount, filter), caller: caller)
   }
 
   private func test(of table: TableDescriptor, _ filter: ChangeFilter.Form) throws(SQLError) -> RowTest {

@@ -51,7 +51,7 @@ final class PooledSession: @unchecked Sendable {
       factory.servesBearers = true
       factory.testsGivenRows = true
       settings += [
-        ("search_path", "public, extensions"), ("default_transaction_read_only", "on"), ("statement_timeout", "5s"),
+        ("search_path", "public, extensions"), ("default_transaction_read_only", "on"), ("statement_timeout", "0"),
         ("datestyle", "ISO, MDY"), ("intervalstyle", "postgres"), ("apus.read_time", ""), ("apus.read_staleness", "0"),
         ("apus.home_region_only", "off"),
       ]
@@ -97,8 +97,11 @@ final class PooledSession: @unchecked Sendable {
       client.claims = caller.token?.claims
       await session.attach(client)
       address = .some(peer?.address.host)
-    } else if let claims = caller.token?.claims, caller.token !== token {
-      changes.append((TokenClaims.setting, claims))
+      token = nil
+    }
+    if let new = caller.token, new !== token {
+      // A policy reads the subject for each row. With a setting of its own, it need not parse the claims for that.
+      changes += [(TokenClaims.setting, new.claims), ("request.jwt.claim.sub", new.subject)]
     }
     token = caller.token
     self.cancellation = cancellation

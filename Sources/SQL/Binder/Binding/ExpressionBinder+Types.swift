@@ -132,6 +132,13 @@ extension ExpressionBinder {
   package mutating func checked(_ value: Expression, as declared: DeclaredType?) -> Expression {
     guard let domain = declared.flatMap(context.catalog.columnDomain) else { return value }
     context.calledFunctions?.note(domain.id)
+    var value = value
+    // The parameters and the result of a function have no length or precision, but their domains may.
+    if let modifier = context.catalog.tables[domain.id]?.domain?.type.modifier, modifier != .none,
+      value.type.modifier == .none, !SQLType(value.type.kind, modifier).hasShape
+    {
+      value = .cast(value, to: SQLType(value.type.kind, modifier), isExplicit: false)
+    }
     if domain.rules.isEmpty { return value }
     if domain.needsSession {
       if subqueries != nil {

@@ -229,7 +229,10 @@ package struct SQLSessionFactory: SessionFactory {
       facts.author = facts.rights(of: facts.loginRole, in: dataPlane.catalog).isSuperuser ? .apus : .job
     }
     let initial = try self.settings(of: facts, given: given, limits: limits, in: dataPlane.catalog)
-    let admission = scheduler.map { SessionAdmission(to: facts.record(ofDatabase: database), by: $0, on: loop) }
+    // A session that tests rows lives on a query thread, and computes there.
+    let admission = (testsGivenRows ? nil : scheduler).map {
+      SessionAdmission(to: facts.record(ofDatabase: database), by: $0, on: loop)
+    }
     // The plans of Apus's own statements call functions in another way, those of expiry pass over policies, and given rows replace a table.
     let hasOwnPlans = facts.author == .apus || testsGivenRows
     return SQLSession(

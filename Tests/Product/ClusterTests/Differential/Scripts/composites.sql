@@ -86,3 +86,13 @@ CREATE DOMAIN three_letters AS varchar(3)
 SELECT * FROM json_to_record('{"x": "abc"}') AS given(x three_letters)
 SELECT * FROM json_to_record('{"x": "abcd"}') AS given(x three_letters) -- fails
 SELECT * FROM jsonb_to_recordset('[{"x": ["abcd"]}]') AS given(x three_letters[]) -- fails
+CREATE FUNCTION repeat_letters(given three_letters) RETURNS text LANGUAGE sql RETURN given
+SELECT repeat_letters('abc')
+SELECT repeat_letters('abcd'::text) -- fails
+CREATE FUNCTION to_letters(given text) RETURNS three_letters LANGUAGE plpgsql AS 'BEGIN RETURN given; END'
+SELECT to_letters('abc')
+SELECT to_letters('abcd') -- fails
+PREPARE as_letters AS SELECT $1::three_letters
+EXECUTE as_letters('abcd') -- fails
+CREATE VIEW all_pairs AS SELECT * FROM pairs
+INSERT INTO all_pairs SELECT FROM generate_series(1, 0)
