@@ -114,7 +114,9 @@ final class ChangeFeed: Sendable {
         fail(members, with: error)
         stream = self.stream(from: StreamPosition(after: state.withLock(\.claimed) ?? stream.time))
         readAt = services.now
-      } catch {}
+      } catch {
+        // The error may pass, so the next round reads the same stream again.
+      }
       await services.queryLoop.sleep(nanoseconds: next - min(next, services.now))
       if isQuiet { await stream.awaitWrite() }
     }

@@ -6,7 +6,7 @@ import Values
 
 /// Sends messages to one subscriber, and drops a subscriber that does not read them.
 final class Outbox: @unchecked Sendable {
-  // `@unchecked`: only the socket's loop uses it.
+  // `@unchecked`: only the socket's loop uses it, except for `unsentBytes`, which is atomic.
 
   let socket: WebSocket
   let version: PhoenixMessage.Version

@@ -38,7 +38,7 @@ final class RealtimeChannel: @unchecked Sendable {
       topic: request.topic, event: "postgres_changes", reference: nil, joinReference: nil, in: outbox.version)
   }
 
-  /// Who has the channel at this moment. Call it on any thread.
+  /// Checks the channel's current token, and returns its bearer. Any thread may call it.
   func caller() throws(SQLError) -> Caller {
     let services = realtime.services
     return try services.logins.bearer(of: token.withLock { $0 }, in: services.settings.database, from: peer)
