@@ -36,7 +36,7 @@ struct TutorialTests {
       "/usr/bin/timeout", ["600", "env", "-C", home.path, "bash", "-ec", script], ["APUS_BINARY": cluster.binary.path])
     try #require(output.status == 0 && !output.text.contains("ERROR"), "\(output.text)")
     for (step, said) in zip(steps, output.text.components(separatedBy: Self.endOfStep)) {
-      #expect(step.answers.isEmpty || Self.lines(of: said).contains(step.answers), "\(step.commands)\(said)")
+      #expect(step.answers.isEmpty || Self.lines(of: said).contains(step.answers), "\(said)\(step.commands)")
     }
   }
 

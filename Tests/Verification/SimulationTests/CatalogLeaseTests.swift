@@ -74,10 +74,7 @@ struct CatalogLeaseTests {
     "fails a transaction with 40001 whose first change the leader has made, and dropped before the node heard of it")
   func lostFirstChange() throws {
     let cluster = try begin()
-    let leader = try #require(
-      try cluster.members.first { node in
-        try cluster.run(on: node) { await $0.tablets.host(of: .catalog).isServing(.catalog) }
-      })
+    let leader = try catalogLeader(of: cluster)
     let gateway = try #require(cluster.members.first { $0 != leader })
     let catalog = try #require(cluster.registry.core(of: leader)).catalog
     let session = try OpenSession(on: gateway, of: cluster)
@@ -93,6 +90,37 @@ struct CatalogLeaseTests {
     cluster.world.network.heal()
     let error = #expect(throws: SQLError.self) { try answer() }
     #expect(error?.state == .serializationFailure, "\(error as Any)")
+  }
+
+  @Test(
+    "fails a transaction with 40001 whose next change needs an earlier one that the leader has dropped",
+    arguments: [
+      ("CREATE SCHEMA s", "CREATE TABLE s.t (k int8 PRIMARY KEY)"),
+      ("CREATE TYPE mood AS ENUM ('calm')", "CREATE TABLE t (k int8 PRIMARY KEY, m mood)"),
+      ("DROP TABLE former", "CREATE TABLE former (k int8 PRIMARY KEY)"),
+    ])
+  func lostEarlierChange(first: String, next: String) throws {
+    let cluster = try begin()
+    let leader = try catalogLeader(of: cluster)
+    let gateway = try #require(cluster.members.first { $0 != leader })
+    let catalog = try #require(cluster.registry.core(of: leader)).catalog
+    let session = try OpenSession(on: gateway, of: cluster)
+    try session.run("CREATE TABLE former (k int8 PRIMARY KEY); SET apus.replay = off")
+    try session.run("BEGIN; \(first)")
+    cluster.world.network.partition([cluster.members.filter { $0 != gateway }, [gateway]])
+    let answer = try session.start(next)
+    try #require(
+      cluster.world.run(until: { catalog.current.pending.isEmpty }, limitNanoseconds: 60_000_000_000) == true)
+    cluster.world.network.heal()
+    let error = #expect(throws: SQLError.self) { try answer() }
+    #expect(error?.state == .serializationFailure, "\(error as Any)")
+  }
+
+  private func catalogLeader(of cluster: SimulatedCluster) throws -> Int {
+    try #require(
+      try cluster.members.first { node in
+        try cluster.run(on: node) { await $0.tablets.host(of: .catalog).isServing(.catalog) }
+      })
   }
 
   @Test("does not read a table that was dropped, where another has its name now")

@@ -145,8 +145,10 @@ extension GatewayTransaction {
       outcome = try await gateway.perform(change, for: self, deadline: deadline)
     } catch {
       if error.state == .statementCompletionUnknown { state.withLock { $0.schema.doubtLastChange() } }
-      // The catalog's leader may have given the transaction up while this node was not heard.
-      guard error.state == .undefinedTable, state.withLock({ !$0.schema.fenced.isEmpty }) else { throw error }
+      // The catalog's leader may have given the transaction up while this node was not heard. It has then judged this change
+      // without the earlier ones. The classes of errors for connections, retries, resources and cancels hold in either case.
+      let mayNeedEarlierChanges = !["08", "40", "53", "57"].contains(error.state.code.prefix(2))
+      guard mayNeedEarlierChanges, state.withLock({ !$0.schema.fenced.isEmpty }) else { throw error }
       if hasLostChanges { throw .transactionLost }
       guard case .done(.status(.aborted))? = await gateway.step(.status, of: id, in: .catalog) else { throw error }
       router.runtime.faults.probe("a transaction hears from the catalog's leader that it was given up")
