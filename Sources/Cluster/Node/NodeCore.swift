@@ -317,7 +317,6 @@ package final class NodeCore: Sendable {
     if !reserve.isThere { runtime.loops[0].spawn { await self.regainReserve() } }
     runtime.loops[0].spawn {
       do {
-        let wasFounded = self.folder.isFounded
         let mayMissReplicas = try await self.join()
         try await self.openCatalog(mayBeLost: mayMissReplicas)
         self.runtime.loops[0].spawn {
@@ -325,8 +324,8 @@ package final class NodeCore: Sendable {
         }
         self.runtime.loops[0].spawn { await gateway.trackHistory(while: { !self.stopped.withLock { $0 } }) }
         await self.catchUpWithCatalog(mayMissReplicas: mayMissReplicas)
+        await self.beginAtNewestVersion()
         await self.register()
-        if !wasFounded, !mayMissReplicas { await self.beginAtNewestVersion() }
       } catch {
         self.fatal("\(error)")
       }
@@ -466,10 +465,18 @@ package final class NodeCore: Sendable {
     }
   }
 
-  /// A new cluster has no release to go back to. Where its founders run different ones, the operator finalizes later.
+  /// A cluster is new until its first node registers, and has no release to go back to. It takes the newest version that all
+  /// founders know before that, so no client meets an older one.
   private func beginAtNewestVersion() async {
-    let newest = configuration.versions.upperBound
-    if newest > catalog.current.clusterVersion { _ = try? await gateway.change(.upgrade(to: newest), deadline: nil) }
+    while catalog.current.nodes.isEmpty, !stopped.withLock({ $0 }) {
+      if let version = upgradeStatus.commonVersion {
+        if version <= catalog.current.clusterVersion { return }
+        // A leader of an earlier release accepts no change until the nodes have registered.
+        let soon = Deadline(nanoseconds: runtime.clock.monotonicNanoseconds() + 2_000_000_000)
+        if (try? await gateway.change(.upgrade(to: version), deadline: soon)) != nil { return }
+      }
+      await runtime.loops[0].sleep(nanoseconds: 20_000_000)
+    }
   }
 
   /// Tells this cluster from every other one, also from one with the same id. Equal on all its nodes.
@@ -492,7 +499,7 @@ package final class NodeCore: Sendable {
       return (false, "a new cluster begins when all members have reported an empty data directory")
     }
     if !hasCaughtUp.withLock({ $0 }) { return (false, "the catalog is catching up with the cluster") }
-    if catalog.version == 0 { return (false, "the catalog has not arrived") }
+    if catalog.version == 0 { return (false, "a new cluster chooses its version when all members are heard") }
     if catalog.nodes[configuration.node] == nil { return (false, "the node is not registered") }
     return (true, "ready")
   }

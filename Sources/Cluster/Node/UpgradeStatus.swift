@@ -29,6 +29,12 @@ package struct UpgradeStatus: Codable, Sendable {
   /// The newest version that any node knows.
   package var target: UInt32 { nodes.compactMap(\.newestVersion).reduce(clusterVersion, max) }
 
+  /// The newest version that all nodes know; nil while one is not heard.
+  var commonVersion: UInt32? {
+    let known = nodes.compactMap(\.newestVersion)
+    return known.count == nodes.count ? known.min() : nil
+  }
+
   /// Why the cluster version cannot become this one; nil if it can, or is already.
   package func obstacle(to version: UInt32) -> SQLError? {
     if version == clusterVersion { return nil }

@@ -129,8 +129,10 @@ package actor CatalogService {
       return .done(CatalogChangeOutcome(result: .done(skipped: []), version: catalog.version))
     }
     // A cluster begins with all of its members, and each registers by itself: tablets are made for all of them.
+    // Only the cluster version is chosen before that.
     let gone = catalog.drawn.nodes.values.count { $0.state == .gone }
-    guard catalog.nodes.count + gone >= min(replicationFactor, founderCount) else { return .notReady }
+    let isUpgrade = if case .change(.upgrade, _) = request.action { true } else { false }
+    guard isUpgrade || catalog.nodes.count + gone >= min(replicationFactor, founderCount) else { return .notReady }
     var planner = self.planner
     planner.configuredNodes = members()
     planner.catalogVoters = voters

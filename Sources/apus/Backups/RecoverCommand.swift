@@ -151,9 +151,7 @@ struct RecoverCommand: AsyncParsableCommand {
       _ = CleanExit.failure("error: \(reason)")
       _exit(1)
     }
-    while !node.readiness.isReady || node.catalog.current.clusterVersion < ClusterVersion.known.upperBound {
-      await runtime.sleep(nanoseconds: 20_000_000)
-    }
+    while !node.readiness.isReady { await runtime.sleep(nanoseconds: 20_000_000) }
     let service = BackupService(
       on: node, settings: BackupService.Settings(), logger: logger, open: BackupAccess.opener(files: files))
     let outcome: RestoreOutcome

@@ -76,8 +76,29 @@ struct UpgradeTests {
     let cluster = SimulatedCluster(seed: 1)
     cluster.versions = [1: new, 2: new, 3: isMixed ? old : new]
     try cluster.startAll()
+    #expect(versionOfFirstReadyNode(in: cluster) == (isMixed ? old.upperBound : next))
     try ClusterWatch(cluster).settle()
-    cluster.world.advance(nanoseconds: 5_000_000_000)
     #expect(versions(in: cluster).allSatisfy { $0 == (isMixed ? old.upperBound : next) })
+  }
+
+  @Test("A new cluster gets its version also where founders crash before it has one", arguments: [[3], [1, 2, 3]])
+  func interruptedBeginning(crashed: [Int]) throws {
+    let cluster = SimulatedCluster(seed: 1)
+    try cluster.startAll()
+    let cores = cluster.members.compactMap(cluster.registry.core)
+    let isFounded = cluster.world.run(until: { cores.allSatisfy { $0.lineage != 0 } }, limitNanoseconds: Self.limit)
+    try #require(isFounded && versions(in: cluster).allSatisfy { $0 == ClusterVersion.initial })
+    for node in crashed { cluster.crash(node, .kill) }
+    cluster.advance(seconds: 20)
+    for node in crashed { try cluster.start(node) }
+    #expect(versionOfFirstReadyNode(in: cluster) == old.upperBound)
+  }
+
+  private static let limit: UInt64 = 60_000_000_000
+
+  private func versionOfFirstReadyNode(in cluster: SimulatedCluster) -> UInt32? {
+    let cores = cluster.members.compactMap(cluster.registry.core)
+    cluster.world.run(until: { cores.contains { $0.readiness.isReady } }, limitNanoseconds: Self.limit)
+    return cores.first { $0.readiness.isReady }?.catalog.current.clusterVersion
   }
 }

@@ -102,10 +102,6 @@ final class Databases: Sendable {
   }
 
   private func create(_ database: Int) async throws {
-    // A new cluster raises its version just after its first nodes are ready.
-    for _ in 0..<100 where plane.catalog.clusterVersion < ClusterVersion.writePrograms {
-      await runtime.sleep(nanoseconds: 10_000_000)
-    }
     try Self.requireVersion(of: plane.catalog)
     guard creating.withLock({ $0.insert(database).inserted }) else {
       guard await runtime.sleep(nanoseconds: 10_000_000) else { throw CancellationError() }
