@@ -4,7 +4,6 @@ import Runtime
 import SQL
 import Schema
 import SessionState
-import Synchronization
 import Values
 
 /// Runs each statement of the console in a read-only session of its own, as the visitor's role.
@@ -64,38 +63,19 @@ struct VisitorSessions: Sendable {
   static func run(_ sql: String, _ values: [String], types: [UInt32] = [], in session: any Session)
     async throws(SQLError) -> ResultRows
   {
-    let collector = RowCollector()
+    let sink = RowSink()
     do throws(SQLError) {
       try await session.parse(name: "console", sql: sql, parameterTypes: types)
       let description = try await session.describe(statement: "console")
       let parameters = description.parameterTypes.indices.map { $0 < values.count ? ArraySlice(values[$0].utf8) : nil }
       try await session.bind(
         portal: "", statement: "console", parameters: parameters, parameterFormats: [], resultFormats: [])
-      _ = try await session.execute(portal: "", maxRows: 0, syncFollows: true, sink: collector)
+      _ = try await session.execute(portal: "", maxRows: 0, syncFollows: true, sink: sink)
       await session.terminate()
-      return ResultRows(columns: description.columns ?? [], rows: collector.collected.withLock { $0 })
+      return ResultRows(columns: description.columns ?? [], rows: sink.rows)
     } catch {
       await session.terminate()
       throw error
     }
   }
-}
-
-private final class RowCollector: ResultSink {
-  let collected = Mutex<[Row]>([])
-
-  func rows(_ rows: ArraySlice<Row>, columns: [ResultColumn], settings: FormatSettings) -> Int {
-    collected.withLock { $0 += rows }
-    return rows.count
-  }
-  func columns(_ columns: [ResultColumn]) {}
-  func complete(tag: String) {}
-  func emptyQuery() {}
-  func notice(_ notice: SQLError, severity: NoticeSeverity) {}
-  func parameterStatus(name: String, value: String) {}
-  func copyInBegin(format: DataFormat, columnCount: Int) {}
-  func copyData() -> [UInt8]? { nil }
-  func copyOutBegin(format: DataFormat, columnCount: Int) {}
-  func copyOut(_ bytes: [UInt8], rowEnds: [Int]) {}
-  func copyOutEnd() {}
 }

@@ -32,11 +32,33 @@ struct Messages {
     self.facts = facts
   }
 
+  /// - Parameter answers: the numbers of the rows that pass each question of the audience.
+  /// - Returns: nil where the batch has nothing for the listener.
+  mutating func delivery(to listener: Audience.Listener, given answers: [Result<Set<Int>, SQLError>]) -> Delivery? {
+    var found: [(place: Int, binding: Int, data: [UInt8])] = []
+    var delivery = Delivery()
+    for interest in listener.interests {
+      do throws(SQLError) {
+        found += try all(
+          for: interest.binding, of: listener.role, table: interest.table,
+          passing: try answers[interest.question].get(), from: listener.member.start)
+      } catch  where error.state == .insufficientPrivilege {
+        // A binding for all tables gets those that its role may read.
+        if interest.binding.table != nil { delivery.refusals.append((interest.binding.id, error)) }
+      } catch {
+        delivery.failure = error
+      }
+    }
+    if listener.interests.count > 1 { found.sort { ($0.place, $0.binding) < ($1.place, $1.binding) } }
+    if delivery.failure == nil { delivery.changes = found.map { ($0.binding, $0.data) } }
+    return found.isEmpty && delivery.refusals.isEmpty && delivery.failure == nil ? nil : delivery
+  }
+
   /// - Parameters:
   ///   - numbers: those of the table's rows that the subscriber may get.
   ///   - start: it has the earlier transactions already.
   /// - Returns: with their places in the batch.
-  mutating func all(
+  private mutating func all(
     for binding: Binding, of role: RoleID, table: Int, passing numbers: Set<Int>, from start: StreamPosition
   )
     throws(SQLError) -> [(place: Int, binding: Int, data: [UInt8])]

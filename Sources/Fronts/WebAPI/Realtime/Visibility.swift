@@ -11,29 +11,6 @@ import Values
 final class Visibility: @unchecked Sendable {
   // `@unchecked`: only the services' query loop uses the variables.
 
-  /// Subscribers with the same question share one query.
-  private struct Question: Hashable {
-    var table: Int
-    var role: RoleID
-    /// Nil where no policy applies.
-    var token: ObjectIdentifier?
-    var filter: ChangeFilter
-  }
-
-  private struct Asked {
-    var question: Question
-    var caller: Caller
-    /// How many questions its socket has asked before it.
-    var rank: Int
-  }
-
-  /// A binding that covers a table of the batch.
-  private struct Interest {
-    var binding: Binding
-    var table: Int
-    var question: Int
-  }
-
   private struct TestKey: Hashable {
     var table: TableID
     var filter: ChangeFilter.Form
@@ -85,81 +62,27 @@ final class Visibility: @unchecked Sendable {
     -> [(RealtimeChannel, Delivery)]
   {
     try await services.logins.requireCurrentRoles()
-    var catalog = services.catalog
-    let facts = services.facts
+    let before = services.catalog
     let tables = Dictionary(grouping: batch.indices) { ObjectIdentifier(batch[$0].table) }.values.compactMap {
-      TableBatch($0, of: batch, in: catalog)
+      TableBatch($0, of: batch, in: before)
     }
-    var results: [(RealtimeChannel, Delivery)] = []
-    var numbers: [Question: Int] = [:]
-    var questions: [Asked] = []
-    var ranks: [ObjectIdentifier: Int] = [:]
-    var audience: [(member: ChangeFeed.Member, role: RoleID, interests: [Interest])] = []
-    for member in members where member.start <= batch[batch.count - 1].transaction.commit {
-      var caller: Caller?
-      var interests: [Interest] = []
-      do throws(SQLError) {
-        for (place, table) in tables.enumerated() {
-          for binding in member.channel.request.bindings
-          where binding.covers(schema: table.changed.schema, table: table.changed.name)
-            && table.places.contains(where: { binding.kind ?? batch[$0].kind == batch[$0].kind })
-          {
-            let known = if let caller { caller } else { try member.channel.caller() }
-            caller = known
-            let question = Question(
-              table: place, role: known.roleID,
-              token: table.table.traits.hasRowSecurity ? known.token.map(ObjectIdentifier.init) : nil,
-              filter: binding.filter)
-            let rank = ranks[ObjectIdentifier(member.channel.outbox)] ?? 0
-            ranks[ObjectIdentifier(member.channel.outbox)] = rank + 1
-            let number = numbers[question] ?? questions.count
-            if number == questions.count {
-              numbers[question] = number
-              questions.append(Asked(question: question, caller: known, rank: rank))
-            }
-            questions[number].rank = min(rank, questions[number].rank)
-            interests.append(Interest(binding: binding, table: place, question: number))
-          }
-        }
-      } catch {
-        results.append((member.channel, Delivery(failure: error)))
-        continue
-      }
-      if let caller { audience.append((member, caller.roleID, interests)) }
-    }
-    let answers = await answers(to: questions, about: tables)
+    let audience = Audience(of: batch, tables, among: members)
+    let answers = await answers(to: audience.questions, about: tables)
 
     // The queries may have seen other columns or policies than `tables` has.
     try await services.logins.requireCurrentRoles()
-    catalog = services.catalog
+    let catalog = services.catalog
     if tables.contains(where: { $0.hasChanged(in: catalog) }) { return try await decide(batch, members) }
-    var messages = Messages(of: batch, tables, in: catalog, facts: facts)
-    for (member, role, interests) in audience {
-      var found: [(place: Int, binding: Int, data: [UInt8])] = []
-      var delivery = Delivery()
-      for interest in interests {
-        do throws(SQLError) {
-          found += try messages.all(
-            for: interest.binding, of: role, table: interest.table, passing: try answers[interest.question].get(),
-            from: member.start)
-        } catch  where error.state == .insufficientPrivilege {
-          // A binding for all tables gets those that its role may read.
-          if interest.binding.table != nil { delivery.refusals.append((interest.binding.id, error)) }
-        } catch {
-          delivery.failure = error
-        }
+    var messages = Messages(of: batch, tables, in: catalog, facts: services.facts)
+    return audience.rejected.map { ($0.channel, Delivery(failure: $0.error)) }
+      + audience.listeners.compactMap { listener in
+        messages.delivery(to: listener, given: answers).map { (listener.member.channel, $0) }
       }
-      if interests.count > 1 { found.sort { ($0.place, $0.binding) < ($1.place, $1.binding) } }
-      if delivery.failure == nil { delivery.changes = found.map { ($0.binding, $0.data) } }
-      if !found.isEmpty || !delivery.refusals.isEmpty || delivery.failure != nil {
-        results.append((member.channel, delivery))
-      }
-    }
-    return results
   }
 
   /// The questions of the sockets with the fewest come first, so a socket with many takes time only from itself.
-  private func answers(to questions: [Asked], about tables: [TableBatch]) async -> [Result<Set<Int>, SQLError>] {
+  private func answers(to questions: [Audience.Asked], about tables: [TableBatch]) async -> [Result<Set<Int>, SQLError>]
+  {
     let rows = tables.indices.map { place in
       tables[place].rows(for: questions.lazy.filter { $0.question.table == place }.map(\.question.filter))
     }
