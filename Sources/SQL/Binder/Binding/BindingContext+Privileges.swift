@@ -29,6 +29,8 @@ package struct BindingRoles: Sendable {
   /// Those that are known to read no column of their tables.
   var blindChanges: Set<Int> = []
   var targetReads = TargetReads()
+  /// By their OIDs: the views that the statement writes to and must not read, as their owners lack a privilege for that.
+  var unreadableViews: [UInt32: SQLError] = [:]
   /// `row_security`, and `restrict_nonsystem_relation_kind`.
   package var (appliesRowSecurity, forbidsViews) = (true, false)
   /// The tables whose policies are being bound, in the present statement or function.
@@ -36,7 +38,10 @@ package struct BindingRoles: Sendable {
   var isInPolicy = false
   /// Whether the stored condition judges a row that is written, and so chooses none.
   var isInRowCheck = false
-  fileprivate let verdict = Verdict()
+  fileprivate var verdict = Verdict()
+
+  /// Later refusals do not reach the copies that were made before.
+  mutating func separateVerdict() { verdict = Verdict() }
 
   func forgetRefusal() { verdict.refusal.withLock { $0 = nil } }
 
@@ -102,6 +107,7 @@ extension BindingContext {
 
   func authorize(reading column: ScopeColumn) {
     roles.targetReads.note(read: column)
+    if let refusal = roles.unreadableViews[column.tableOID] { refuse(refusal) }
     if column.needsSubquery {
       refuse(.unsupported("reading the column \"\(column.name)\" of a view that is written to, which has a subquery,"))
     }
@@ -172,9 +178,7 @@ extension BindingContext {
     switch change {
     case .insert(let insert):
       guard let object = target(insert.relation) else { return }
-      let given = insert.source.map { $0.values.first?.count ?? $0.columnCount ?? .max } ?? 0
-      let all = catalog.columns(of: object).visibleColumns.prefix(given).map(\.name)
-      authorize(.insert, on: insert.columns.isEmpty ? all : insert.columns.compactMap(\.name), of: object)
+      authorize(.insert, on: insert.columns.compactMap(\.name), of: object)
       if let set = insert.onConflict?.assignments { authorize(.update, on: set.compactMap(\.name), of: object) }
     case .update(let update):
       if let object = target(update.relation) {
@@ -186,6 +190,14 @@ extension BindingContext {
       }
     default: break
     }
+  }
+
+  /// For an INSERT without a list of columns, once its source is bound.
+  func authorize(insertIntoFirst count: Int) {
+    guard checksRelations, let object = roles.target.flatMap({ catalog.tables[$0] }), !object.isMaterializedView else {
+      return
+    }
+    authorize(.insert, on: catalog.columns(of: object).visibleColumns.prefix(count).map(\.name), of: object)
   }
 
   /// Nil where nothing is to be checked. `REFRESH` alone writes to a materialized view, and has checked its owner.

@@ -127,8 +127,7 @@ extension StatementBinder {
     case .insert(let insert)?:
       binder.clause = "VALUES"
       written.readsRows = isReturned
-      let targets = try insertTargets(insert, table)
-      let rows = try bindInsertRows(insert.source?.values ?? [[]], targets, insert, table, by: binder)
+      let rows = try bindInsertRows(insert.source?.values ?? [[]], insert, table, by: binder)
       context.authorize(defaultsOf: .values(rows), in: table)
       clause.action = .insert(rows[0])
       clause.checks = try checks(.proposed, of: table, for: .insert) + checkOptions(.inserted)

@@ -13,7 +13,6 @@ extension StatementBinder {
 
   mutating func bindInsert(_ syntax: InsertSyntax) throws(SQLError) -> (BoundInsert, [ResultColumn]?) {
     let table = try self.table(syntax.relation)
-    let targets = try insertTargets(syntax, table)
     let source: BoundInsert.Source
     if var select = syntax.source {
       if select.values.count == 1, select.values[0].contains(where: context.yieldsSet) {
@@ -22,8 +21,8 @@ extension StatementBinder {
       source =
         select.values.isEmpty || !select.orderBy.isEmpty || select.limit != nil || select.offset != nil
           || select.with != nil
-        ? try bindInsertQuery(select, targets, syntax, table)
-        : .values(try bindInsertRows(select.values, targets, syntax, table))
+        ? try bindInsertQuery(select, syntax, table)
+        : .values(try bindInsertRows(select.values, syntax, table))
     } else {
       source = .values([defaults(of: table)])
     }
@@ -48,18 +47,43 @@ extension StatementBinder {
     return context.authorized(target: try Scope(table: table, alias: relation.alias, at: relation.location))
   }
 
-  /// The positions of the columns that are given values.
-  func insertTargets(_ syntax: InsertSyntax, _ table: TableDescriptor) throws(SQLError) -> [Int] {
-    if syntax.columns.isEmpty {
+  /// The positions of the columns that take the values of a source's row.
+  /// - Parameters:
+  ///   - listed: those of the statement's own list.
+  ///   - location: of the last value.
+  private func insertTargets(
+    _ listed: [Int], forValues count: Int, at location: Int?, _ syntax: InsertSyntax, _ table: TableDescriptor
+  ) throws(SQLError) -> [Int] {
+    let targets = listed.isEmpty ? try firstTargets(count, of: table) : listed
+    if count > targets.count {
+      throw SQLError(.syntaxError, "INSERT has more expressions than target columns", at: location)
+    }
+    if count < targets.count {
+      throw SQLError(
+        .syntaxError, "INSERT has more target columns than expressions", at: syntax.columns[count].location)
+    }
+    return targets
+  }
+
+  /// A statement without a list fills the first columns of the relation that it names, and needs the privilege on those.
+  private func firstTargets(_ count: Int, of table: TableDescriptor) throws(SQLError) -> [Int] {
+    context.authorize(insertIntoFirst: count)
+    guard let top = written.views.first else {
       let all = table.visiblePositions(in: writtenPartition)
       for position in all { context.names?.note(read: table.columns[position].name, of: table.id) }
-      return all
+      return Array(all.prefix(count))
     }
+    var columns = top.columns.prefix(count).map { TargetSyntax(name: $0.name, value: .defaultValue(at: nil)) }
+    for view in written.views { try view.lower(&columns, .insert) }
+    return try positions(of: columns, in: table)
+  }
+
+  private func positions(of columns: [TargetSyntax], in table: TableDescriptor) throws(SQLError) -> [Int] {
     var targets: [Int] = []
-    for column in syntax.columns {
+    for column in columns {
       let position = try self.position(of: column, in: table)
       let isTaken = targets.enumerated().contains { place, target in
-        target == position && (column.isWhole || syntax.columns[place].isWhole)
+        target == position && (column.isWhole || columns[place].isWhole)
       }
       if isTaken {
         throw SQLError(
@@ -87,20 +111,20 @@ extension StatementBinder {
 
   /// - Parameter given: for values that read a row.
   mutating func bindInsertRows(
-    _ rows: [[ExpressionSyntax]], _ targets: [Int], _ syntax: InsertSyntax, _ table: TableDescriptor,
-    by given: ExpressionBinder? = nil
+    _ rows: [[ExpressionSyntax]], _ syntax: InsertSyntax, _ table: TableDescriptor, by given: ExpressionBinder? = nil
   ) throws(SQLError) -> [[ColumnSource]] {
+    let listed = try positions(of: syntax.columns, in: table)
     let defaults = defaults(of: table)
     subqueries = []
     var binder = given ?? rowFreeBinder(clause: "VALUES")
     var bound: [[ColumnSource]] = []
     bound.reserveCapacity(rows.count)
     let rows = try rows.map { row throws(SQLError) in try binder.expandingVariables(row) }
+    let targets = try insertTargets(listed, forValues: rows[0].count, at: rows[0].last?.location, syntax, table)
     for row in rows {
       guard row.count == rows[0].count else {
         throw SQLError(.syntaxError, "VALUES lists must all be the same length", at: row.first?.location)
       }
-      try checkCount(row.count, row.last?.location, targets, syntax)
       var sources = defaults
       var parts = PartsOfColumns()
       for (place, (value, target)) in zip(row, targets).enumerated() {
@@ -120,18 +144,6 @@ extension StatementBinder {
     }
     absorb(binder)
     return bound
-  }
-
-  private func checkCount(
-    _ count: Int, _ location: Int?, _ targets: [Int], _ syntax: InsertSyntax
-  ) throws(SQLError) {
-    if count > targets.count {
-      throw SQLError(.syntaxError, "INSERT has more expressions than target columns", at: location)
-    }
-    if count < targets.count, !syntax.columns.isEmpty {
-      throw SQLError(
-        .syntaxError, "INSERT has more target columns than expressions", at: syntax.columns[count].location)
-    }
   }
 
   /// Whether `OVERRIDING USER VALUE` puts the sequence in place of the given value.
@@ -155,19 +167,24 @@ extension StatementBinder {
   }
 
   private mutating func bindInsertQuery(
-    _ select: SelectSyntax, _ targets: [Int], _ syntax: InsertSyntax, _ table: TableDescriptor
+    _ select: SelectSyntax, _ syntax: InsertSyntax, _ table: TableDescriptor
   ) throws(SQLError) -> BoundInsert.Source {
-    let literals = targets.enumerated().map { place, target -> SQLType in
-      guard place < syntax.columns.count else { return table.columns[target].type }
-      return syntax.columns[place].steps.isEmpty
-        ? table.columns[target].type.part(at: syntax.columns[place].subscripts) : .text
-    }
+    let listed = try positions(of: syntax.columns, in: table)
+    let literals: [SQLType] =
+      if !listed.isEmpty {
+        zip(syntax.columns, listed).map { $0.steps.isEmpty ? table.columns[$1].type.part(at: $0.subscripts) : .text }
+      } else if let view = written.views.first {
+        view.columns.map(\.type)
+      } else {
+        table.visiblePositions(in: writtenPartition).map { table.columns[$0].type }
+      }
     let plan = try bindSelect(select, literals: Rule.literalsTakeColumnTypes.holds ? literals : [])
-    try checkCount(plan.visibleCount, select.items.last?.location, targets, syntax)
+    let targets = try insertTargets(
+      listed, forValues: plan.visibleCount, at: select.items.last?.location, syntax, table)
     var sources = defaults(of: table)
     var binder = self.binder(clause: "INSERT")
     var parts = PartsOfColumns()
-    for (index, target) in targets.prefix(plan.visibleCount).enumerated() {
+    for (index, target) in targets.enumerated() {
       let column = table.columns[target]
       let value = Expression.column(index, plan.columns[index].type)
       let location = index < select.items.count ? select.items[index].location : nil

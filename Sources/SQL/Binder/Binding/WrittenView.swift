@@ -69,7 +69,7 @@ package struct WrittenView {
   }
 
   /// Gives targets the names that the source has for them, and checks that the view's owner may write these.
-  fileprivate func lower(_ targets: inout [TargetSyntax], _ privilege: Privileges) throws(SQLError) {
+  func lower(_ targets: inout [TargetSyntax], _ privilege: Privileges) throws(SQLError) {
     for (place, target) in targets.enumerated() {
       let action = privilege == .insert ? "insert into" : "update"
       targets[place].name = try sourceName(of: target.name ?? "", action: action, at: target.location)
@@ -93,12 +93,7 @@ extension StatementBinder {
     context.roles.change = written.change
     switch change {
     case .insert(var insert):
-      guard let top = try openViews(insert.relation, action: "insert into") else { return change }
-      if insert.columns.isEmpty, let source = insert.source {
-        let hasNoColumns = source.items.isEmpty && source.setOperation == nil
-        let count = source.values.first?.count ?? source.columnCount ?? (hasNoColumns ? 0 : .max)
-        insert.columns = top.columns.prefix(count).map { TargetSyntax(name: $0.name, value: .defaultValue(at: nil)) }
-      }
+      try openViews(insert.relation, action: "insert into")
       for view in written.views {
         try view.lower(&insert.columns, .insert)
         guard var assignments = insert.onConflict?.assignments else { continue }
@@ -107,11 +102,11 @@ extension StatementBinder {
       }
       return .insert(insert)
     case .update(var update):
-      guard try openViews(update.relation, action: "update") != nil else { return change }
+      try openViews(update.relation, action: "update")
       for view in written.views { try view.lower(&update.assignments, .update) }
       return .update(update)
     case .delete(let delete):
-      guard try openViews(delete.relation, action: "delete from") != nil else { return change }
+      try openViews(delete.relation, action: "delete from")
       for view in written.views where !view.context.readerRights.has(.delete, on: view.source) {
         context.refuse(.permissionDenied(for: view.source))
       }
@@ -120,15 +115,26 @@ extension StatementBinder {
     }
   }
 
-  private mutating func openViews(_ relation: RelationSyntax, action: String) throws(SQLError) -> WrittenView? {
-    guard let view = context.object(relation), case .view = view.kind, view.id != triggeredView else { return nil }
+  private mutating func openViews(_ relation: RelationSyntax, action: String) throws(SQLError) {
+    guard let view = context.object(relation), case .view = view.kind, view.id != triggeredView else { return }
     _ = try context.relation(relation)
     written.views = try open(view, in: context, action: action)
     if triggeredView != nil, written.views.contains(where: { $0.view.traits.checkOption != nil }) {
       throw .unsupported("WITH CHECK OPTION over a view that has an INSTEAD OF trigger")
     }
     if let source = written.views.last?.source, source.partition != nil { written.partition = source }
-    return written.views.first
+    try noteRefusal(toRead: view)
+  }
+
+  /// The owners of written views need `SELECT` only if the statement reads a column. Then they need all that a query of the view needs.
+  private mutating func noteRefusal(toRead view: TableDescriptor) throws(SQLError) {
+    guard let definition = view.view,
+      written.views.contains(where: { !$0.context.readerRights.has(.select, on: $0.source) })
+    else { return }
+    var reader = self
+    reader.context.roles.separateVerdict()
+    _ = try reader.bindView(view, definition)
+    context.roles.unreadableViews[view.id.rawValue] = reader.context.refusal
   }
 
   /// - Returns: the view, and those below it, down to one that a trigger writes.
@@ -150,7 +156,7 @@ extension StatementBinder {
     (shape.id, shape.schema, shape.name) = (source.id, source.schema, source.name)
     var scope = try Scope(table: shape, alias: relation.alias, at: nil)
     if let next = below.first { scope.columns = next.columns }
-    scope = try inner.entry(inner.authorized(reading: scope, of: source), for: relation, source.id)
+    scope = try inner.entry(scope, for: relation, source.id)
     if below.isEmpty, let member = written.member { scope = member.scope(scope) }
     let scopes = Scopes([scope])
 

@@ -20,7 +20,7 @@ extension ClusterTests {
         "trigrams", "index_conditions", "documents", "other_spellings",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "plpgsql_expressions", "kept_domains", "untouched_rows", "namesakes", "search_paths", "acting_roles",
-        "local_roles",
+        "local_roles", "implied_columns",
         "composites", "collations", "extensions", "bits_and_money", "migrations",
         "earlier_rows", "moved_rows", "stored_functions", "small_parts", "multiranges",
         "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",

@@ -94,5 +94,3 @@ SELECT to_letters('abc')
 SELECT to_letters('abcd') -- fails
 PREPARE as_letters AS SELECT $1::three_letters
 EXECUTE as_letters('abcd') -- fails
-CREATE VIEW all_pairs AS SELECT * FROM pairs
-INSERT INTO all_pairs SELECT FROM generate_series(1, 0)
