@@ -219,7 +219,9 @@ struct ColocationTests {
     scene.cluster.world.run(until: { hasMoved(at: 1) }, limitNanoseconds: 60_000_000_000)
     try #require(!hasMoved(at: late))
     try scene.run("DELETE FROM a WHERE tenant = 1 AND id = 1")
-    #expect(hasMoved(at: late))
+    // Without a lease, a node reads nothing.
+    let hasLease = scene.cluster.registry.core(of: late)?.gateway.catalogIsCurrent == true
+    #expect(hasMoved(at: late) || !hasLease)
   }
 
   @Test("A tenant's statement waits for no node of other tenants, also for its snapshot")

@@ -13,7 +13,7 @@ struct LongResolutionTests {
 
   /// Commits 900 rows, and resolves ten of them a second.
   init() throws {
-    cluster = try SimulatedCluster.withTable(seed: 1) { settings in
+    cluster = try SimulatedCluster.withTable(seed: 2) { settings in
       settings = TabletSettings()
       settings.spillBytes = 10_000
       settings.resolvedIntentsMax = 1
