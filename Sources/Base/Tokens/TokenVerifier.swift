@@ -1,6 +1,7 @@
 import Runtime
 import Security
 import Synchronization
+import Values
 
 /// The roles of a cluster, as far as tokens concern them.
 package protocol TokenRoles: Sendable {
@@ -22,8 +23,8 @@ package final class TokenVerifier: Sendable {
 
   private struct State {
     var sources: [Source]
-    /// By their bytes. A signature takes longer than a read by key.
-    var verified: [[UInt8]: Token] = [:]
+    /// By their texts. A signature takes longer than a read by key.
+    var verified: TextMap<Token> = [:]
     var verifiedBytes = 0
     /// Counts the changes of the keys.
     var generation = 0
@@ -80,8 +81,7 @@ package final class TokenVerifier: Sendable {
 
   private func signed(_ text: String) throws(TokenError) -> Token {
     guard !settings.keys.isEmpty else { throw .noKeys }
-    let bytes = Array(text.utf8)
-    if let known = state.withLock({ $0.verified[bytes] }) { return known }
+    if let known = state.withLock({ $0.verified[text] }) { return known }
     let (keys, generation) = state.withLock { ($0.sources.flatMap(\.keys), $0.generation) }
     let token: Token
     do { token = try Token(text, keys: keys, settings) } catch {
@@ -91,8 +91,8 @@ package final class TokenVerifier: Sendable {
     state.withLock { state in
       guard state.generation == generation else { return }
       if state.verifiedBytes > Self.verifiedBytesMax { Self.forgetTokens(&state) }
-      state.verified[bytes] = token
-      state.verifiedBytes += 2 * bytes.count
+      state.verified[text] = token
+      state.verifiedBytes += 2 * text.utf8.count
     }
     return token
   }

@@ -111,7 +111,7 @@ final class PooledSession: @unchecked Sendable {
   /// Sets what functions and policies may read of the request. All requests of a key name the same settings in the same order.
   func describe(_ request: [(name: String, value: String)]) {
     for (place, setting) in request.enumerated()
-    where place >= described.count || !described[place].value.hasBytes(of: setting.value) {
+    where place >= described.count || described[place].value != setting.value {
       changes.append(setting)
     }
     described = request
@@ -195,12 +195,5 @@ final class PooledSession: @unchecked Sendable {
       _ = session.readiness()
       throw error
     }
-  }
-}
-
-extension String {
-  /// `==` alone would also take another spelling of a letter, and a comparison of all bytes is slow.
-  fileprivate func hasBytes(of other: String) -> Bool {
-    self == other && (utf8Span.isKnownASCII && other.utf8Span.isKnownASCII || utf8.elementsEqual(other.utf8))
   }
 }
