@@ -33,6 +33,7 @@ struct PreparedCommands {
       let cached = CachedStatement(statement, text: text, given: given)
       _ = try await session.plan(ofAnyLength: cached)
       cached.isOfSQL = true
+      cached.declaredTypes = types.map { try? session.bindingContext().valueType($0).declared }
       try session.store(cached, as: name)
     } catch { throw error.located(in: text) }
   }
@@ -95,7 +96,8 @@ struct PreparedCommands {
         var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
         binder.clause = "EXECUTE"
         let bound = try binder.bindUnsettled(argument)
-        let value = try binder.coerce(bound, to: plan.parameterTypes[index], .assignment, at: argument.location)
+        var value = try binder.coerce(bound, to: plan.parameterTypes[index], .assignment, at: argument.location)
+        if index < statement.declaredTypes.count { value = binder.checked(value, as: statement.declaredTypes[index]) }
         try context.requirePrivileges()
         let executor = try await SlotValues.filled(
           binder.parameters.slots, of: execution.executor.with(parameters: []), in: session, sink: sink)

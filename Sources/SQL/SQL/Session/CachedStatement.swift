@@ -45,6 +45,8 @@ final class CachedStatement {
   /// When that was, in microseconds since 2000, and whether it was by PREPARE.
   var preparedAt: Int64 = 0
   var isOfSQL = false
+  /// For each type that PREPARE has named: the domain, if it is one.
+  var declaredTypes: [DeclaredType?] = []
   /// The calls that have succeeded.
   var callCount = 0
   /// Whether it is the whole text of a Parse message.

@@ -94,3 +94,6 @@ SELECT to_letters('abc')
 SELECT to_letters('abcd') -- fails
 PREPARE as_letters AS SELECT $1::three_letters
 EXECUTE as_letters('abcd') -- fails
+PREPARE given_letters (three_letters) AS SELECT $1::text
+EXECUTE given_letters('abc')
+EXECUTE given_letters('abcd') -- fails
