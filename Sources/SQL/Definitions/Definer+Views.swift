@@ -203,9 +203,12 @@ extension Definer {
   private func fill(
     _ table: TableName, from query: SelectSyntax, stored: [ViewDefinition.Dependency]?, before: CatalogSnapshot? = nil
   ) async throws(SQLError) -> Int? {
+    // Only the WITH of a whole statement may change data.
+    var source = query
+    source.with = nil
     let insert = InsertSyntax(
-      relation: RelationSyntax(schema: table.schema, name: table.name), columns: [], source: query,
-      onConflict: nil, returning: [])
+      relation: RelationSyntax(schema: table.schema, name: table.name), columns: [], source: source,
+      onConflict: nil, returning: [], with: query.with)
     var filling = ParsedScript.Statement(
       syntax: .insert(insert), text: statement.text, parameterCount: statement.parameterCount)
     filling.isLong = statement.isLong

@@ -105,7 +105,6 @@ extension StatementBinder {
           hint: "For example, FROM (\(select.values.isEmpty ? "SELECT" : "VALUES") ...) [AS] foo.")
       }
       return try lateral(behind: isLateral ? visible : nil) { binder throws(SQLError) in
-        try select.requireNoChanges()
         binder.lockedEntries.isNextLocked = binder.lockedEntries.contains(alias)
         defer { binder.lockedEntries.isNextLocked = false }
         let plan = try binder.bindSelect(select)

@@ -11,7 +11,7 @@ extension StatementBinder {
   mutating func bindMerge(_ given: MergeSyntax) throws(SQLError) -> (BoundStatement.Body, [ResultColumn]?) {
     var syntax = given
     context.isWriting = true
-    if let with = syntax.with { try bindWith(with) }
+    try bindWith(syntax.with)
     let object = context.object(syntax.relation)
     if let object, object.view != nil, context.dialect < .postgres18 || object.isMaterializedView {
       throw SQLError(

@@ -9,7 +9,7 @@ extension StatementBinder {
     let (start, step, isAll) = try syntax.terms(of: query)
     let around = context.commonTables
     defer { context.commonTables = around }
-    if let with = query.with { try bindWith(with) }
+    try bindWith(query.with)
     let first = try bindSelect(start)
     var scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: first)
     for place in scope.columns.indices { scope.columns[place].shown = nil }

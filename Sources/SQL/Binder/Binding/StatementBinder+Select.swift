@@ -38,7 +38,7 @@ extension StatementBinder {
     let outerLocks = lockedEntries
     defer { lockedEntries = outerLocks }
     lockedEntries = LockedEntries(syntax.locking, in: outerLocks)
-    if let with = syntax.with { try bindWith(with) }
+    try bindWith(syntax.with)
     if let operation = syntax.setOperation {
       var plan = try bindSetOperation(operation, syntax)
       plan.hasTies = syntax.hasTies

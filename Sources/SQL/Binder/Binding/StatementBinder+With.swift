@@ -6,9 +6,15 @@ import Syntax
 import Values
 
 extension StatementBinder {
-  /// Brings the tables of WITH into reach of the query behind it.
-  mutating func bindWith(_ with: WithSyntax) throws(SQLError) {
-    if with.tables.contains(where: { $0.change != nil }) { context.isWriting = true }
+  /// Brings the tables of WITH into reach of the query behind it. Each query and each change calls this first.
+  mutating func bindWith(_ with: WithSyntax?) throws(SQLError) {
+    let isOutermost = exchange(&isNextOutermost, with: false)
+    guard let with else { return }
+    if with.tables.contains(where: { $0.change != nil }) {
+      // A change within another one would replace the table and the views by which that one is checked.
+      guard isOutermost else { throw .nestedChange(at: with.location) }
+      context.isWriting = true
+    }
     var names: TextSet = []
     for syntax in try with.tablesInOrder() {
       guard names.insert(syntax.name) else {
@@ -24,7 +30,6 @@ extension StatementBinder {
   private mutating func bindTable(_ syntax: CommonTableSyntax, isRecursive: Bool) throws(SQLError) -> CommonTable {
     guard let query = syntax.query else { return try bindChange(syntax) }
     if isRecursive, query.reads(syntax.name) { return try bindRecursion(syntax, query) }
-    try query.requireNoChanges()
     let plan = try bindSelect(query)
     let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: plan)
     return CommonTable(

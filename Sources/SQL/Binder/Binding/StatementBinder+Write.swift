@@ -69,9 +69,9 @@ extension StatementBinder {
   private func firstTargets(_ count: Int, of table: TableDescriptor) throws(SQLError) -> [Int] {
     context.authorize(insertIntoFirst: count)
     guard let top = written.views.first else {
-      let all = table.visiblePositions(in: writtenPartition)
-      for position in all { context.names?.note(read: table.columns[position].name, of: table.id) }
-      return Array(all.prefix(count))
+      let first = table.visiblePositions(in: writtenPartition).prefix(count)
+      for position in first { context.names?.note(read: table.columns[position].name, of: table.id) }
+      return Array(first)
     }
     var columns = top.columns.prefix(count).map { TargetSyntax(name: $0.name, value: .defaultValue(at: nil)) }
     for view in written.views { try view.lower(&columns, .insert) }
@@ -119,7 +119,10 @@ extension StatementBinder {
     var binder = given ?? rowFreeBinder(clause: "VALUES")
     var bound: [[ColumnSource]] = []
     bound.reserveCapacity(rows.count)
-    let rows = try rows.map { row throws(SQLError) in try binder.expandingVariables(row) }
+    let rows = try rows.map { row throws(SQLError) in
+      row.contains(where: \.isStar)
+        ? try expandStars(row.map { TargetSyntax(value: $0) }, binder.scopes).map(\.value) : row
+    }
     let targets = try insertTargets(listed, forValues: rows[0].count, at: rows[0].last?.location, syntax, table)
     for row in rows {
       guard row.count == rows[0].count else {

@@ -32,6 +32,8 @@ package struct StatementBinder {
   /// The view that the statement changes through an `INSTEAD OF` trigger.
   var triggeredView: TableID?
   var isExplaining = false
+  /// Whether the next query or change is the statement itself, and no part of it. Only its WITH may change data.
+  var isNextOutermost = true
 
   package init(
     context: BindingContext, parameters: ParameterTypes, dependsOnTime: Bool = false, outer: [[Scope]] = [],
@@ -85,6 +87,7 @@ package struct StatementBinder {
   }
 
   package mutating func plan(_ syntax: StatementSyntax) throws(SQLError) -> BoundStatement {
+    isNextOutermost = true
     switch syntax {
     case .select(let select):
       if let (routine, columns) = try bindRoutine(select) {
@@ -132,7 +135,7 @@ package struct StatementBinder {
     context.isWriting = true
     switch syntax {
     case .insert(var insert):
-      if let with = insert.with { try bindWith(with) }
+      try bindWith(insert.with)
       context.authorize(change: syntax)
       if case .insert(let lowered) = try beginWrite(syntax) { insert = lowered }
       let partition = try partition(writtenAs: &insert.relation)
@@ -142,7 +145,7 @@ package struct StatementBinder {
       if let partition { plan.table.requireRows(of: partition, context.numbers(of: partition)) }
       return (.insert(plan), columns)
     case .update(var update):
-      if let with = update.with { try bindWith(with) }
+      try bindWith(update.with)
       context.authorize(change: syntax)
       if case .update(let lowered) = try beginWrite(syntax) { update = lowered }
       if let family = family(writtenAs: update.relation) { return try bindChange(syntax, of: family) }
@@ -155,7 +158,7 @@ package struct StatementBinder {
       defer { (updatedPartition, writtenPartition) = (nil, nil) }
       return try bindUpdate(update)
     case .delete(var delete):
-      if let with = delete.with { try bindWith(with) }
+      try bindWith(delete.with)
       context.authorize(change: syntax)
       if case .delete(let lowered) = try beginWrite(syntax) { delete = lowered }
       if let family = family(writtenAs: delete.relation) { return try bindChange(syntax, of: family) }

@@ -188,7 +188,9 @@ extension StatementBinder {
   /// The columns of the view that the statement names, behind those of the table, which it cannot name.
   func scopeOfWrittenView(_ relation: RelationSyntax) -> Scope? {
     guard let top = written.views.first, let table = tableBelowViews else { return nil }
-    let hidden = table.columns.map { ScopeColumn(name: "", type: $0.type, isHidden: true) }
+    let hidden = table.columns.map {
+      ScopeColumn(name: "", type: $0.type, isHidden: true, tableOID: top.view.id.rawValue)
+    }
     return context.authorized(
       target: Scope(
         name: relation.alias ?? top.view.name, schema: relation.alias == nil ? top.view.schema : nil,

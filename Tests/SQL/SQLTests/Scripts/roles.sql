@@ -106,3 +106,16 @@ ALTER TABLE owned ENABLE ROW LEVEL SECURITY;
 ----
 ALTER TABLE
 
+# A conflict on a constraint reads the key, also through a view. PostgreSQL finds no constraints there.
+CREATE ROLE blind_owner; CREATE TABLE keyed (a int PRIMARY KEY, b text); CREATE VIEW of_keyed AS SELECT * FROM keyed; REVOKE ALL ON keyed FROM PUBLIC; GRANT INSERT, UPDATE ON keyed TO blind_owner; ALTER VIEW of_keyed OWNER TO blind_owner;
+----
+CREATE ROLE
+CREATE TABLE
+CREATE VIEW
+REVOKE
+GRANT
+ALTER VIEW
+
+INSERT INTO of_keyed VALUES (1) ON CONFLICT ON CONSTRAINT keyed_pkey DO UPDATE SET b = 'y';
+----
+ERROR: 42501: permission denied for table keyed

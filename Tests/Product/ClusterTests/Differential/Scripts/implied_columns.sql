@@ -18,6 +18,15 @@ INSERT INTO turned VALUES ('eight', 8) RETURNING *
 INSERT INTO twice SELECT * FROM (SELECT 9, 'nine') q RETURNING *
 INSERT INTO v SELECT * FROM s ON CONFLICT (a) DO UPDATE SET c = excluded.c + 1 RETURNING *
 DO $$ DECLARE r s := (10, 'ten'); BEGIN INSERT INTO v VALUES (r.*); END $$
+MERGE INTO t USING (SELECT 30 AS a, 'thirty' AS b) q ON t.a = q.a WHEN NOT MATCHED THEN INSERT VALUES (q.*)
+INSERT INTO t VALUES ((ROW(31, 'thirty-one')::s).*) RETURNING *
+CREATE TABLE grown (a int, b text, spare int)
+CREATE FUNCTION put_first() RETURNS void BEGIN ATOMIC INSERT INTO grown VALUES (1, 'first'); END
+ALTER TABLE grown DROP spare
+CREATE FUNCTION put_row(r grown) RETURNS void BEGIN ATOMIC INSERT INTO grown VALUES (r.*); END
+ALTER TABLE grown ADD c int DEFAULT 9
+SELECT put_first(), put_row((2, 'second', 2))
+SELECT * FROM grown
 -- It needs the privilege on those columns only.
 DROP ROLE IF EXISTS ic_writer, ic_viewer
 CREATE ROLE ic_writer
@@ -48,6 +57,18 @@ INSERT INTO parts SELECT * FROM (SELECT 3) q -- fails
 INSERT INTO s DEFAULT VALUES -- fails
 WITH first AS (INSERT INTO part SELECT * FROM (SELECT 4, 'four') q) INSERT INTO v SELECT * FROM (SELECT 20) q
 WITH first AS (INSERT INTO part VALUES (5)) INSERT INTO v SELECT * FROM (SELECT 21, 'no') q -- fails
+-- A change in WITH belongs to the whole statement, so it cannot stand in for the table that is checked.
+CREATE TABLE mine (a int)
+INSERT INTO t WITH x AS (DELETE FROM mine) SELECT 40, 'forty', 0 -- fails
+INSERT INTO t (a) WITH x AS (DELETE FROM mine) SELECT 41 RETURNING * -- fails
+(WITH x AS (INSERT INTO mine VALUES (1) RETURNING a) SELECT 'once' FROM x) UNION ALL SELECT 'z' -- fails
+WITH y AS (WITH x AS (DELETE FROM mine) UPDATE mine SET a = 1) SELECT 1 -- fails
+WITH RECURSIVE r AS ((WITH x AS (DELETE FROM mine) SELECT 1 AS n) UNION SELECT n FROM r) TABLE r -- fails
+SELECT * FROM (WITH x AS (DELETE FROM mine) SELECT 1) q -- fails
+SELECT (WITH x AS (DELETE FROM mine) SELECT 1) -- fails
+WITH x AS (INSERT INTO mine VALUES (2) RETURNING a) SELECT a FROM x UNION SELECT 3
+CREATE TABLE moved AS WITH x AS (DELETE FROM mine RETURNING a) SELECT * FROM x
+SELECT (SELECT count(*) FROM mine), * FROM moved
 RESET ROLE
 GRANT SELECT ON t TO ic_writer
 SET ROLE ic_writer
