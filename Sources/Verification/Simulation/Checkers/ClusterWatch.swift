@@ -295,7 +295,7 @@ package final class ClusterWatch {
     func hasSome(_ node: Int) throws -> Bool {
       try cluster.run(on: node) { core in
         for host in core.tablets.hosts {
-          for tablet in await host.tabletsWithForeignRows where try await host.intentCount(of: tablet) > 0 {
+          for tablet in await host.tabletsWithForeignRows.sorted() where try await host.intentCount(of: tablet) > 0 {
             return true
           }
         }
