@@ -74,7 +74,7 @@ struct CatalogLeaseTests {
     "fails a transaction with 40001 whose first change the leader has made, and dropped before the node heard of it")
   func lostFirstChange() throws {
     let cluster = try begin()
-    let leader = try catalogLeader(of: cluster)
+    let leader = try #require(try cluster.servingNodes()[.catalog])
     let gateway = try #require(cluster.members.first { $0 != leader })
     let catalog = try #require(cluster.registry.core(of: leader)).catalog
     let session = try OpenSession(on: gateway, of: cluster)
@@ -101,7 +101,7 @@ struct CatalogLeaseTests {
     ])
   func lostEarlierChange(first: String, next: String) throws {
     let cluster = try begin()
-    let leader = try catalogLeader(of: cluster)
+    let leader = try #require(try cluster.servingNodes()[.catalog])
     let gateway = try #require(cluster.members.first { $0 != leader })
     let catalog = try #require(cluster.registry.core(of: leader)).catalog
     let session = try OpenSession(on: gateway, of: cluster)
@@ -114,13 +114,6 @@ struct CatalogLeaseTests {
     cluster.world.network.heal()
     let error = #expect(throws: SQLError.self) { try answer() }
     #expect(error?.state == .serializationFailure, "\(error as Any)")
-  }
-
-  private func catalogLeader(of cluster: SimulatedCluster) throws -> Int {
-    try #require(
-      try cluster.members.first { node in
-        try cluster.run(on: node) { await $0.tablets.host(of: .catalog).isServing(.catalog) }
-      })
   }
 
   @Test("does not read a table that was dropped, where another has its name now")

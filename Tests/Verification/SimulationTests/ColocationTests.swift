@@ -16,8 +16,8 @@ struct ColocationTests {
     let cluster: SimulatedCluster
     let watch: ClusterWatch
 
-    init(size: Int, version: UInt32? = nil, spills: Bool = false, _ statements: String...) throws {
-      cluster = SimulatedCluster(seed: 1, size: size)
+    init(size: Int, version: UInt32? = nil, spills: Bool = false, seed: UInt64 = 1, _ statements: String...) throws {
+      cluster = SimulatedCluster(seed: seed, size: size)
       cluster.tuneTablets = {
         ($0.preferenceTicks, $0.workTicks, $0.preferencePauseNanoseconds) = (2, 10, 2_000_000_000)
         $0.spillBytes = spills ? 1 : 64 << 20
@@ -203,8 +203,9 @@ struct ColocationTests {
   @Test("A moved table takes no write while a node may still read its former rows")
   func laggingNode() throws {
     let block = #"{"cloud": "sim", "region": "r", "zone": "z1", "min_num_replicas": 1}"#
+    // With this seed the late node keeps its lease, so the write has to wait for it.
     let scene = try Scene(
-      size: 3, Self.tenants,
+      size: 3, seed: 2, Self.tenants,
       #"CREATE TABLESPACE z WITH (replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#)
     let late = try scene.cluster.servingNodes()[.catalog] == 3 ? 2 : 3
     func hasMoved(at node: Int) -> Bool {
@@ -219,9 +220,7 @@ struct ColocationTests {
     scene.cluster.world.run(until: { hasMoved(at: 1) }, limitNanoseconds: 60_000_000_000)
     try #require(!hasMoved(at: late))
     try scene.run("DELETE FROM a WHERE tenant = 1 AND id = 1")
-    // Without a lease, a node reads nothing.
-    let hasLease = scene.cluster.registry.core(of: late)?.gateway.catalogIsCurrent == true
-    #expect(hasMoved(at: late) || !hasLease)
+    #expect(hasMoved(at: late))
   }
 
   @Test("A tenant's statement waits for no node of other tenants, also for its snapshot")
