@@ -19,7 +19,7 @@ STATE = r"(?:\d[\dA-Z]|P0|XX|HV|F0)[\dA-Z]{3}"
 # Other words in code font may be numbers.
 NAMED_STATE = re.compile(rf"(?P<tick>`)?\b(?P<state>{STATE})\b(?(tick)`)|{SPAN}|{COMMENT}", re.S)
 # Its errors are those of a cluster that has data or nodes of an earlier release.
-UNCHECKED_STATES = ("Upgrades.md",)
+UNCHECKED_STATES = ("Changelog.md",)
 RUNNABLE = ("sql", "sh", "python")
 
 
