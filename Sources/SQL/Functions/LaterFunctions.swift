@@ -30,7 +30,10 @@ extension FunctionLibrary {
       return value.version.map { .int2($0) } ?? .null
     }
     general(6429, 6430) { (arguments, context) throws(SQLError) in
-      var (time, fraction) = OrderedClock.next(after: context.clock())
+      let now = context.clock()
+      let quarters = context.repeatable { OrderedClock.next(after: now) }
+      let fraction = UInt64(quarters & 3)
+      var time = quarters >> 2
       if let shift = arguments.first {
         time = try DateTime.add(try shift.interval(), toInstant: time, zone: context.settings.timeZone)
       }
@@ -52,13 +55,12 @@ private enum OrderedClock {
   /// A clock that was set back by more than a second is followed.
   private static let leadMax: Int64 = 4_000_000
 
-  static func next(after microseconds: Int64) -> (microseconds: Int64, quarters: UInt64) {
+  static func next(after microseconds: Int64) -> Int64 {
     let now = microseconds &* 4
-    let next = last.withLock { last in
+    return last.withLock { last in
       last = (0..<leadMax).contains(last &- now) ? last &+ 1 : now
       return last
     }
-    return (next >> 2, UInt64(next & 3))
   }
 }
 

@@ -63,6 +63,33 @@ extension SelectPlan {
   }
 }
 
+extension [Expression] {
+  /// Whether the session computes these values itself for so many estimated rows, since a replay cannot repeat what a tablet draws.
+  /// With more rows, the cost of moving them would outweigh that.
+  package func needRecording(forRows count: Double) -> Bool { count <= 10_000 && contains(where: \.isVolatile) }
+}
+
+extension PhysicalStatement.Body {
+  /// Whether a leader would compute volatile values of the rows that it changes.
+  package var needsRecording: Bool {
+    switch self {
+    case .insert(let plan): plan.needsRecording
+    case .change(let plan): plan.direct.map(plan.needsRecording) ?? false
+    case .select, .explain, .routine, .utility: false
+    }
+  }
+}
+
+extension PhysicalInsert {
+  package var needsRecording: Bool { returning?.expressions.needRecording(forRows: 1) ?? false }
+}
+
+extension PhysicalChange {
+  package func needsRecording(_ direct: DirectChange) -> Bool {
+    ((direct.assignments ?? []).map(\.value) + (returning?.expressions ?? [])).needRecording(forRows: direct.rowCount)
+  }
+}
+
 extension Expression {
   /// The functions of users that a stored expression leaves to the session.
   package var routines: [TableID] {

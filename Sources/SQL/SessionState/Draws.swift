@@ -5,6 +5,7 @@ import Synchronization
 /// A value that a statement has taken from outside of its transaction.
 package struct Draw: Hashable, Sendable {
   package enum Source: Hashable, Sendable {
+    /// Also any other value that only the order of the calls identifies.
     case random
     case clock
     case sequence(TableID)
@@ -64,6 +65,9 @@ package final class Draws: Sendable {
   package init() {}
 
   package var count: Int { isOn.load(ordering: .relaxed) ? state.withLock { $0.taken.count } : 0 }
+
+  /// A statement must not leave volatile values to the tablets then.
+  package var isRecording: Bool { isOn.load(ordering: .relaxed) }
 
   package var repeats: Bool { isOn.load(ordering: .relaxed) && state.withLock { $0.repeated != nil } }
 

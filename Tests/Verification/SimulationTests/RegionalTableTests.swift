@@ -1,4 +1,5 @@
 import Runtime
+import SQL
 import Simulation
 import Testing
 import Values
@@ -215,6 +216,19 @@ struct RegionalTableTests {
   func refusals(sql: String, state: String) throws {
     let error = #expect(throws: SQLError.self) { try eu.run(sql) }
     #expect(error?.state.code == state)
+  }
+
+  @Test("probes for a random key that a replay repeats")
+  func repeatedKey() throws {
+    let client = try OpenSession(on: 3, of: cluster, connection: 1)
+    let key = try cluster.run(on: 3) { [session = client.session] _ in
+      try await session.answer(to: #"BEGIN; INSERT INTO lines ("order", item) VALUES (1, 7) RETURNING id"#).rows[0][0]
+    }
+    cluster.crash(1, .kill)
+    try cluster.start(1)
+    try us.run("INSERT INTO lines VALUES ('\(try #require(key))', 2, 7)")
+    #expect(#expect(throws: SQLError.self) { try client.run("COMMIT") }?.state == .serializationFailure)
+    try requireSound()
   }
 
   private func cutOffAmerica() throws {

@@ -66,6 +66,32 @@ struct TransactionReplayTests {
     #expect(replayCount == 1)
   }
 
+  @Test(
+    "stores and shows the same values again",
+    arguments: [
+      "UPDATE visits SET written = clock_timestamp() WHERE id = 1 RETURNING *",
+      "UPDATE visits SET token = gen_random_uuid(); TABLE visits",
+      "DELETE FROM nests WHERE id = 4 RETURNING random()", "INSERT INTO nests VALUES (5) RETURNING random()",
+      "INSERT INTO visits (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET written = clock_timestamp() RETURNING *",
+      "INSERT INTO visits (token) SELECT uuidv7() FROM nests RETURNING *",
+      "SELECT id, random() FROM nests ORDER BY 2 LIMIT 2", "SELECT max(clock_timestamp()) FROM nests",
+      """
+      CREATE FUNCTION listing() RETURNS text LANGUAGE plpgsql AS 'DECLARE c refcursor; BEGIN OPEN c FOR SELECT 1; RETURN c; END';
+      SELECT listing()
+      """,
+      "UPDATE visits SET nest = length(current_setting('my.name', true)) + 1; SET LOCAL my.name = 'a'",
+    ])
+  func sameValues(sql: String) throws {
+    try client.run("INSERT INTO visits (nest) VALUES (1)")
+    _ = try texts("BEGIN; SELECT lay(1); \(sql)", of: client)
+    let shown = try texts("TABLE visits ORDER BY id", of: client)
+    cluster.advance(seconds: 1)
+    killLeader()
+    try client.run("COMMIT")
+    #expect(try texts("TABLE visits ORDER BY id", of: other) == shown)
+    #expect(replayCount == 1)
+  }
+
   private func copy(_ lines: String, aborts: Bool = false) throws {
     _ = try cluster.run(on: gateway) { [own = client.session] _ in
       try await own.answer(to: "COPY nests FROM STDIN", input: Array(lines.utf8), aborts: aborts)

@@ -5,17 +5,23 @@ import Values
 package final class EvaluationContext: Sendable {
   /// What changes while a statement runs. All statements of a session have the same.
   package final class Sources: Sendable {
+    /// Returns the value of the transaction's first run, or records a new one.
+    package typealias Recorder = @Sendable (_ new: () -> Int64) -> Int64
+
     /// 64 uniformly distributed bits (`random`, `gen_random_uuid`).
     fileprivate let random: @Sendable () -> UInt64
     /// Microseconds since 2000-01-01 UTC at the call (`clock_timestamp`).
     fileprivate let clock: @Sendable () -> Int64
+    /// Nil where no replay follows (`EvaluationContext.repeatable`).
+    fileprivate let record: Recorder?
     /// Asked before each call that may take long.
     fileprivate let isCanceled: (@Sendable () -> Bool)?
 
     package init(
       random: @escaping @Sendable () -> UInt64, clock: @escaping @Sendable () -> Int64,
-      isCanceled: (@Sendable () -> Bool)?
+      record: Recorder? = nil, isCanceled: (@Sendable () -> Bool)?
     ) {
+      self.record = record
       self.random = random
       self.clock = clock
       self.isCanceled = isCanceled
@@ -76,8 +82,17 @@ package final class EvaluationContext: Sendable {
   package func stopping(when isCanceled: @escaping @Sendable () -> Bool) -> EvaluationContext {
     EvaluationContext(
       session, parameters: parameters, failures: failures,
-      sources: Sources(random: random, clock: clock, isCanceled: isCanceled))
+      sources: Sources(random: random, clock: clock, record: sources.record, isCanceled: isCanceled))
   }
+
+  /// The same with other settings.
+  package func with(settings: FormatSettings) -> EvaluationContext {
+    let other = SessionContext(statementTime: statementTime, transactionTime: transactionTime, settings: settings)
+    return EvaluationContext(other, parameters: parameters, failures: failures, sources: sources)
+  }
+
+  /// A value from state of the node, which a replay of the transaction gets again. `new` must not use `random` or `clock`.
+  package func repeatable(_ new: () -> Int64) -> Int64 { sources.record?(new) ?? new() }
 
   /// The same with other parameters.
   package func with(parameters: [Datum]) -> EvaluationContext {

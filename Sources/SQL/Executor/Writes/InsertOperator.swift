@@ -153,6 +153,7 @@ final class InsertOperator: WriteOperator {
   /// The rule that sends a whole statement to the leader of its tablet.
   private func insertAtLeader(_ rows: [Row], _ inserter: RowInserter) async throws(SQLError) -> Bool {
     guard !rows.isEmpty, !statement.hasParts, inserter.isQuiet else { return false }
+    if executor.sequenceValues.draws.isRecording, compiled.plan.needsRecording { return false }
     let table = compiled.table
     var mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail),

@@ -123,6 +123,8 @@ package struct RowMaker: Sendable {
     for (row, sources) in made {
       executor.writing?.generated?.note(row, madeFrom: sources, for: compiled.generatedKeys)
     }
+    // The client has seen a repeated value, so another session may have stored it since.
+    if executor.sequenceValues.draws.repeats { executor.writing?.generated?.forgetRandomValues() }
   }
 
   /// - Parameter comesLater: says of a column and its source whether that stays NULL for now.

@@ -124,7 +124,9 @@ extension PlanNode {
     let estimate = estimate.streamed(adding: estimate.rows * perRow, rows: rows)
     switch operation {
     case .scan(var scan) where filter == nil && fuses && !values.contains(where: \.mayNeedCatalog):
-      guard case .rows(let projection) = scan.output, let below = plainColumns(projection) else { break }
+      guard !values.needRecording(forRows: self.estimate.rows), case .rows(let projection) = scan.output,
+        let below = plainColumns(projection)
+      else { break }
       scan.output = .rows(values.map { $0.putting(columns: below) })
       return PlanNode(.scan(scan), columns: own, estimate)
     case .project(let tested, let projection) where filter == nil || tested == nil:

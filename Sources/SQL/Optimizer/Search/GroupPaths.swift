@@ -55,7 +55,7 @@ struct GroupPaths {
     let count = input.estimate.rows
     let extra = count * costOfValues + (group.keys.isEmpty ? 0 : planning.penalty(.hashAggregate))
     if var scan = input.scan, scan.direction == nil, group.sets == nil, planning.context.optimizes,
-      !relation.expressions.contains(where: \.mayNeedCatalog),
+      !relation.expressions.contains(where: \.mayNeedCatalog), !relation.expressions.needRecording(forRows: count),
       case .rows(let projection) = scan.output, let below = input.plainColumns(projection)
     {
       let keys = grouping.keys.map { $0.putting(columns: below) }

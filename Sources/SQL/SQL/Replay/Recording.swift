@@ -56,6 +56,7 @@ final class Recording {
     let catalog: CatalogSnapshot
     let nextPortalNumber: UInt64
     let seededRandom: SeededRandom?
+    let unnamedPortalCount: Int
   }
 
   private enum State {
@@ -101,7 +102,7 @@ final class Recording {
     state = .on(
       Start(
         catalog: session.dataPlane.catalog, nextPortalNumber: session.portals.nextNumber,
-        seededRandom: session.seededRandom))
+        seededRandom: session.seededRandom, unnamedPortalCount: session.routines.unnamedPortalCount))
     namesPreparedStatement = false
     hasDefined = false
     _ = sink.take()
@@ -227,7 +228,7 @@ extension EvaluationContext.Sources {
     self.init(
       random: { UInt64(bitPattern: draws.next(from: .random) { Int64(bitPattern: random.next()) }) },
       clock: { draws.next(from: .clock) { Int64(clamping: clock.wallMicroseconds()) &- SystemTime.epochMicroseconds } },
-      isCanceled: { Task.isCancelled })
+      record: { draws.next(from: .random, $0) }, isCanceled: { Task.isCancelled })
   }
 }
 

@@ -137,11 +137,12 @@ struct Replay {
     closePortals(session)
     if !keepsTableLocks { session.activity.tableLocks.release() }
     await session.transaction?.takeData()?.rollback()
-    session.settings.restore(lost.settingsBefore)
+    session.settings.rewind(to: lost.settingsBefore)
     session.settings.beginTransaction()
     session.transaction = SessionTransaction(again: lost)
     if let chained = lost.chained { session.settings.setCharacteristics(chained) }
     session.seededRandom = start.seededRandom
+    session.routines.unnamedPortalCount = start.unnamedPortalCount
     session.sequenceValues.rewind()
   }
 

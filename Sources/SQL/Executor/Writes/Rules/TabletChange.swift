@@ -28,6 +28,7 @@ final class TabletChange: @unchecked Sendable {
     fileprivate let mayBeRefused: Bool
     fileprivate let inlinesTriggers: Bool
     fileprivate let returnsSubqueries: Bool
+    fileprivate let needsRecording: Bool
 
     /// Nil where an expression waits for a subquery.
     init?(_ direct: DirectChange, of change: PhysicalChange) {
@@ -43,6 +44,7 @@ final class TabletChange: @unchecked Sendable {
         assigned?.contains(where: index.columnsUsed(of: change.table).contains) ?? true
       }
       mayBeRefused = assigned.map(change.table.hasUniqueColumn) ?? false
+      needsRecording = change.needsRecording(direct)
       inlinesTriggers = direct.inlinesTriggers
       returnsSubqueries = change.returning?.subqueries.isEmpty == false
     }
@@ -60,6 +62,7 @@ final class TabletChange: @unchecked Sendable {
 
   /// - Returns: nil where the operator has to run.
   init?(_ compiled: Compiled, _ operation: RowOperation, _ executor: Executor) {
+    if compiled.needsRecording, executor.sequenceValues.draws.isRecording { return nil }
     // The tablets would see what a trigger or a function of the statement has written.
     if let mark = executor.beginning,
       executor.transaction?.hasWritten(to: compiled.search.table.id, since: mark) == true
