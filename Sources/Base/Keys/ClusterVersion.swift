@@ -139,6 +139,8 @@ package enum ClusterVersion {
   package static let membershipOptions: UInt32 = 14
   /// From here on values may be shapes, boxes and cubes, and an index may have their extents.
   package static let maps: UInt32 = 14
+  /// A tablet's leader holds a sequence, and a sequence records whether `CACHE 100` was named.
+  package static let heldSequences: UInt32 = 15
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -176,7 +176,7 @@ final class ClusterServices: Sendable {
         let catalog = self.catalog.current
         return tablet.rawValue <= catalog.drawn.tablet && catalog.tablets[tablet] == nil && tablet != .catalog
           && !catalog.tablets.values.contains { $0.split?.child == tablet }
-      }, slots: { Array(self.replica.slots.values) })
+      }, slots: { Array(self.replica.slots.values) }, sequencePosition: { self.replica.position(of: $0) })
   }
 
   /// Asks every live node for its replicas, at the same time, and puts the answers together.

@@ -99,7 +99,8 @@ private struct Counter {
       return move(to: isInside ? .after(used) : .before(unused.first), first: unused.first, count: 0)
     }
     if request.count == 0 { return report(position) }
-    guard let taken = sequence.values(from: position, count: max(request.count, sequence.cache, 1)) else {
+    let count = max(request.count, sequence.cache ?? SequenceDescriptor.cacheStandard, 1)
+    guard let taken = sequence.values(from: position, count: count) else {
       return .failed(sequence.ended(object.name))
     }
     return move(to: taken.position, first: taken.first, count: taken.count)

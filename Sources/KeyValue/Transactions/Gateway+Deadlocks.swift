@@ -98,6 +98,7 @@ extension Gateway {
     serveLeaderReads()
     parts.serve(through: self)
     homes.serve(through: self)
+    serveSequences()
     serveNotificationTurns()
     // The frame of the answer has this node's clock.
     transport.handle(NodeService.clock.rawValue, on: loop) { _, _, _ in [] }

@@ -5,37 +5,58 @@ import Schema
 import Tablet
 import Values
 
-/// Values of sequences: the catalog's leader hands them out in ranges, and this node caches them.
+/// Values of sequences: the catalog's leader hands them out in ranges, and a node caches them: this one, or the sequence's holder.
 extension Gateway {
   package func nextValues(of sequence: TableID, count: Int, for user: SequenceUser) async throws(SQLError) -> [Int64] {
     if let lent = try borrowing(of: user.transaction) {
-      return try await lent.nextValues(of: sequence, count: count, through: router)
+      return try await lent.nextValues(of: sequence, count: count, through: self)
     }
     var values: [Int64] = []
-    while true {
+    while values.count < count {
       try await awaitCounter(of: sequence, for: user)
       let counter = try counter(of: sequence, in: user.transaction)
-      values += take(counter, count: count - values.count)
+      if let holder = holder(of: counter, in: catalog) {
+        let missing = count - values.count
+        if let more = cachedValues(of: sequence, count: missing, in: user.transaction) { return values + more }
+        guard let more = try await askLeader(of: holder.tablet, for: missing, of: counter, deadline: user.deadline)
+        else {
+          try await requireCurrentCatalog(deadline: user.deadline)
+          await router.loop.sleep(nanoseconds: Self.catchUpNanoseconds)
+          continue
+        }
+        values += more
+        continue
+      }
+      values += take(counter, count: count - values.count, during: nil)
       if values.count == count { return values }
-      if await awaitFetchAhead(of: counter, deadline: user.deadline) { continue }
+      if await awaitFetch(of: counter, deadline: user.deadline) { continue }
       do throws(SQLError) {
         let wanted = max(Int64(count - values.count), sequences.rangeSize(of: counter))
-        try await fetch(wanted, of: counter, deadline: user.deadline)
+        try await fetch(wanted, of: counter, during: nil, deadline: user.deadline)
       } catch  where error.state == .objectNotInPrerequisiteState {
         // The leader knows of a change of the sequence before this node does.
         await router.loop.sleep(nanoseconds: Self.catchUpNanoseconds)
       }
     }
+    return values
   }
 
   package func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]? {
     if let transaction, transaction.gateway != router.node {
-      return transactions[transaction]?.borrowing?.cachedValues(of: sequence, count: count)
+      return transactions[transaction]?.borrowing?.cachedValues(of: sequence, count: count, through: self)
     }
+    let catalog = catalog
     guard catalog.holder(of: sequence, besides: transaction) == nil,
       let counter = try? counter(of: sequence, in: transaction)
     else { return nil }
-    let values = take(counter, count: count, orNone: true)
+    var tenure: SequenceCache.Tenure?
+    if let (tablet, keys) = holder(of: counter, in: catalog) {
+      guard let since = router.tablets.host(of: tablet).tenureOnCallingThread(in: tablet, over: keys) else {
+        return nil
+      }
+      tenure = SequenceCache.Tenure(tablet: tablet, since: since, catalogVersion: catalog.version)
+    }
+    let values = take(counter, count: count, during: tenure, orNone: true)
     return values.isEmpty ? nil : values
   }
 
@@ -53,37 +74,41 @@ extension Gateway {
   }
 
   /// Takes cached values, and fetches the next range in the background where they run short.
-  private func take(_ counter: SequenceCache.Counter, count: Int, orNone: Bool = false) -> [Int64] {
-    let taken = sequences.take(counter, count: count, orNone: orNone)
+  func take(_ counter: SequenceCache.Counter, count: Int, during tenure: SequenceCache.Tenure?, orNone: Bool = false)
+    -> [Int64]
+  {
+    let taken = sequences.take(counter, count: count, during: tenure, orNone: orNone)
     if let ahead = taken.ahead {
       router.runtime.faults.probe("values of a sequence are fetched ahead")
       router.loop.spawn {
         // A statement that lacks values meets the same error by itself.
-        let result: Void? = try? await self.fetch(ahead, of: counter, deadline: nil)
-        self.sequences.endFetchingAhead(counter, hasFailed: result == nil)
+        let result: Void? = try? await self.fetch(ahead, of: counter, during: tenure, deadline: nil)
+        self.sequences.endFetching(counter, hasFailed: result == nil)
       }
     }
     return taken.values
   }
 
-  private func fetch(_ count: Int64, of counter: SequenceCache.Counter, deadline: Deadline?) async throws(SQLError) {
+  func fetch(
+    _ count: Int64, of counter: SequenceCache.Counter, during tenure: SequenceCache.Tenure?, deadline: Deadline?
+  ) async throws(SQLError) {
     let request = SequenceRequest(sequence: counter.sequence, counter: counter.storage, count: count)
     // Each attempt takes values of its own: those of a lost answer are a gap, as gaps are normal.
     let range = try await askCatalog(deadline: deadline) { node, timeout in
       await self.services.takeSequence(node, request, timeout)
     }
-    sequences.add(range, to: counter, in: catalog, at: router.now)
+    sequences.add(range, to: counter, during: tenure, in: catalog, at: router.now)
   }
 
-  /// Waits for a range that is being fetched ahead. A later range could overtake it, and a session's values would not ascend.
+  /// Waits for a range that is being fetched. A later range could overtake it, and a session's values would not ascend.
   /// - Returns: whether such a fetch has ended; false also after a cancel and at the deadline.
   @discardableResult
-  private func awaitFetchAhead(of counter: SequenceCache.Counter, deadline: Deadline?) async -> Bool {
+  func awaitFetch(of counter: SequenceCache.Counter, deadline: Deadline?) async -> Bool {
     var pause: UInt64 = 250_000
-    while sequences.isFetchingAhead(counter), router.now < deadline?.nanoseconds ?? .max,
+    while sequences.isFetching(counter), router.now < deadline?.nanoseconds ?? .max,
       await router.loop.sleep(nanoseconds: pause)
     {
-      if !sequences.isFetchingAhead(counter) { return true }
+      if !sequences.isFetching(counter) { return true }
       pause = min(2 * pause, Self.catchUpNanoseconds)
     }
     return false
@@ -95,19 +120,32 @@ extension Gateway {
     of sequence: TableID, in transaction: TransactionID?
   ) async throws(SQLError) -> SequencePosition {
     let counter = try counter(of: sequence, in: transaction)
-    await awaitFetchAhead(of: counter, deadline: nil)
-    let last = try await askCatalog(deadline: nil) { node, timeout in
-      await self.services.takeSequence(
-        node, SequenceRequest(sequence: sequence, counter: counter.storage, count: 0), timeout)
+    await awaitFetch(of: counter, deadline: nil)
+    let stored = try await storedPosition(of: counter, deadline: nil)
+    if stored.count == 0 { return .before(stored.first) }
+    let request = LeftValuesRequest(counter: counter, last: stored.first, takes: false)
+    var left = sequences.left(request)
+    if left == nil, holder(of: counter, in: catalog) != nil { left = await askOtherNodes(request) }
+    let used = stored.first &- stored.increment &* (left ?? 0)
+    // A home may have given back the first value of all.
+    let isInside = catalog.anyTable(sequence)?.sequence.map { ($0.minimum...$0.maximum).contains(used) } ?? true
+    return isInside || left ?? 0 == 0 ? .after(used) : .before(used &+ stored.increment)
+  }
+
+  /// The end of the newest range, as a range of one value; an empty range at the next value where there is none.
+  func storedPosition(of counter: SequenceCache.Counter, deadline: Deadline?) async throws(SQLError) -> SequenceRange {
+    let request = SequenceRequest(sequence: counter.sequence, counter: counter.storage, count: 0)
+    return try await askCatalog(deadline: deadline) { node, timeout in
+      await self.services.takeSequence(node, request, timeout)
     }
-    if last.count == 0 { return .before(last.first) }
-    return .after(sequences.lastUsed(of: counter, upTo: last.first) ?? last.first)
   }
 
   package func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) {
-    // Finds the leader, since only the first attempt carries the values: another node may have taken them before a second.
-    _ = try await position(of: sequence, in: transaction)
     let counter = try counter(of: sequence, in: transaction)
+    await awaitFetch(of: counter, deadline: nil)
+    // Finds the leader, since only the first attempt carries the values: another node may have taken them before a second.
+    let stored = try await storedPosition(of: counter, deadline: nil)
+    if holder(of: counter, in: catalog) != nil { await gatherNewestRange(of: counter, upTo: stored) }
     _ = try await askCatalog(deadline: nil) { node, timeout in
       let request = SequenceRequest(
         sequence: sequence, counter: counter.storage, count: 0, unused: self.sequences.giveUp(counter))

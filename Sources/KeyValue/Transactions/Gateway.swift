@@ -279,6 +279,8 @@ package struct GatewayServices: Sendable {
   var liveNodes: @Sendable () -> Set<NodeID>
   /// As this node's catalog has them.
   var slots: @Sendable () -> [ReplicationSlot]
+  /// As this node's replica of the catalog has it.
+  var sequencePosition: @Sendable (TableID) -> SequencePosition?
 
   package init(
     members: @escaping @Sendable () -> [NodeID],
@@ -289,8 +291,10 @@ package struct GatewayServices: Sendable {
     catalogReached: @escaping @Sendable (UInt64) async -> Void, displaced: DisplacedTables,
     clusterStatus: @escaping @Sendable () async -> ClusterStatus,
     liveNodes: @escaping @Sendable () -> Set<NodeID>, wasRemoved: @escaping @Sendable (TabletID) -> Bool,
-    slots: @escaping @Sendable () -> [ReplicationSlot]
+    slots: @escaping @Sendable () -> [ReplicationSlot],
+    sequencePosition: @escaping @Sendable (TableID) -> SequencePosition?
   ) {
+    self.sequencePosition = sequencePosition
     self.slots = slots
     self.liveNodes = liveNodes
     self.wasRemoved = wasRemoved

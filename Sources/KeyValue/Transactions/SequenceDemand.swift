@@ -19,9 +19,11 @@ package struct SequenceDemand: Sendable {
 
   package init() {}
 
-  /// Whether the ranges of a sequence may grow. Any `CACHE` but the default is the user's choice, and holds exactly.
-  package static func applies(to sequence: SequenceDescriptor) -> Bool {
-    sequence.cache == SequenceDescriptor.cacheStandard && !sequence.isCyclic
+  /// Whether the ranges of a sequence may grow. Any other `CACHE` is the user's choice, and holds exactly.
+  /// - Parameter isHeld: whether one node hands out all values, so that its ranges do not show.
+  package static func applies(to sequence: SequenceDescriptor, isHeld: Bool) -> Bool {
+    (isHeld || sequence.cache ?? SequenceDescriptor.cacheStandard == SequenceDescriptor.cacheStandard)
+      && !sequence.isCyclic
   }
 
   /// Whether the next range should be fetched while so many values are left. A short burst does not reach that size.

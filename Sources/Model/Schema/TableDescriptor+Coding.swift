@@ -139,7 +139,9 @@ extension ByteWriter {
     writeSigned(sequence.increment)
     writeSigned(sequence.minimum)
     writeSigned(sequence.maximum)
-    writeSigned(sequence.cache)
+    // Earlier releases have stored the standard size where none was named. So 0 stands for that size by name.
+    writeSigned(
+      sequence.cache == SequenceDescriptor.cacheStandard ? 0 : sequence.cache ?? SequenceDescriptor.cacheStandard)
     write(sequence.isCyclic)
   }
 }
@@ -283,9 +285,17 @@ extension ByteReader {
     let type = try readTypeKind()
     let sequence = SequenceDescriptor(
       type: type, start: try readSigned(), increment: try readSigned(), minimum: try readSigned(),
-      maximum: try readSigned(), cache: try readSigned(), isCyclic: try readBool())
+      maximum: try readSigned(), cache: try readSequenceCache(), isCyclic: try readBool())
     guard sequence.increment != 0, sequence.minimum <= sequence.maximum else { throw .malformed(what: "sequence") }
     return sequence
+  }
+
+  private mutating func readSequenceCache() throws(CodingError) -> Int64? {
+    switch try readSigned() {
+    case 0: SequenceDescriptor.cacheStandard
+    case SequenceDescriptor.cacheStandard: nil
+    case let named: named
+    }
   }
 }
 

@@ -391,14 +391,14 @@ package struct SequenceDescriptor: Hashable, Sendable {
   package var increment: Int64
   package var minimum: Int64
   package var maximum: Int64
-  /// How many values a node takes at a time.
-  package var cache: Int64
+  /// How many values a node takes at a time; nil where the user has named no number (`CatalogSnapshot.cache(of:)`).
+  package var cache: Int64?
   /// Whether it begins again where it ends.
   package var isCyclic: Bool
 
   package init(
     type: TypeKind = .int8, start: Int64 = 1, increment: Int64 = 1, minimum: Int64 = 1, maximum: Int64 = .max,
-    cache: Int64 = Self.cacheStandard, isCyclic: Bool = false
+    cache: Int64? = nil, isCyclic: Bool = false
   ) {
     self.type = type
     self.start = start
@@ -409,6 +409,6 @@ package struct SequenceDescriptor: Hashable, Sendable {
     self.isCyclic = isCyclic
   }
 
-  /// Where nothing else is said.
+  /// The smallest range where the user has not fixed its size.
   package static let cacheStandard: Int64 = 100
 }

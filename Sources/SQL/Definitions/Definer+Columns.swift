@@ -296,7 +296,7 @@ extension Definer {
       }
     }
     let (restart, others) = (options.filter { $0.name == "restart" }, options.filter { $0.name != "restart" })
-    let sequence = try NewSequence(for: column, others, cache: bindingContext().sequenceCache) {
+    let sequence = try NewSequence(for: column, others, in: bindingContext()) {
       bindingContext().freeRelationName(table.name, [name], "seq", schema: table.schema)
     }
     try await add(sequence, to: table.id, changes)

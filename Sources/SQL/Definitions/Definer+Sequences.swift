@@ -18,7 +18,7 @@ extension Definer {
         guard ifNotExists else { throw SQLError(.duplicateTable, existing) }
         return try await skip(existing, .duplicateTable)
       }
-      let builder = try SequenceBuilder(cache: context.sequenceCache, options)
+      let builder = try SequenceBuilder(options, in: context)
       var sequence = TableDescriptor(
         .sequence(owner: try owner(builder.ownedBy, schema: schema)), schema: schema, name: relation.name)
       sequence.sequences = [builder.sequence]
@@ -60,7 +60,7 @@ extension Definer {
   ) async throws(SQLError) {
     let found = try await changes.lock(id)
     guard let old = found.sequence else { return }
-    let builder = try SequenceBuilder(old, type: type, options)
+    let builder = try SequenceBuilder(old, type: type, options, in: changes.catalog)
     if found.sequenceOwner?.isIdentity ?? false, builder.ownedBy != nil {
       throw SQLError(
         .featureNotSupported, "cannot change ownership of identity sequence",

@@ -35,7 +35,7 @@ package struct Definer {
 
   package func bindingContext() -> BindingContext {
     var context = session.bindingContext()
-    context.sequenceCache = (try? settings.value("apus.sequence_cache")).flatMap { Int64($0) } ?? context.sequenceCache
+    context.sequenceCache = (try? settings.value("apus.sequence_cache")).flatMap { $0 == "0" ? nil : Int64($0) }
     return context
   }
 

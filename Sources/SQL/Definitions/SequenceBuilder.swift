@@ -1,3 +1,4 @@
+import Binder
 import CatalogChanges
 import Keys
 import Schema
@@ -13,18 +14,22 @@ struct SequenceBuilder {
   private(set) var ownedBy: [String]?
 
   /// A new sequence.
-  init(type: TypeKind = .int8, cache: Int64, _ options: [OptionSyntax]) throws(SQLError) {
-    sequence = SequenceDescriptor(type: type, cache: cache)
-    try apply(options, type: nil, isNew: true)
+  init(type: TypeKind = .int8, _ options: [OptionSyntax], in context: BindingContext) throws(SQLError) {
+    sequence = SequenceDescriptor(type: type, cache: context.sequenceCache)
+    try apply(options, type: nil, isNew: true, in: context.catalog)
   }
 
   /// One that is there, with some options changed.
-  init(_ sequence: SequenceDescriptor, type: TypeKind?, _ options: [OptionSyntax]) throws(SQLError) {
+  init(_ sequence: SequenceDescriptor, type: TypeKind?, _ options: [OptionSyntax], in catalog: CatalogSnapshot)
+    throws(SQLError)
+  {
     self.sequence = sequence
-    try apply(options, type: type, isNew: false)
+    try apply(options, type: type, isNew: false, in: catalog)
   }
 
-  private mutating func apply(_ options: [OptionSyntax], type: TypeKind?, isNew: Bool) throws(SQLError) {
+  private mutating func apply(_ options: [OptionSyntax], type: TypeKind?, isNew: Bool, in catalog: CatalogSnapshot)
+    throws(SQLError)
+  {
     var given: [String: OptionSyntax] = [:]
     for option in options {
       guard given.updateValue(option, forKey: option.name) == nil else {
@@ -89,6 +94,9 @@ struct SequenceBuilder {
       guard cache > 0 else { throw SQLError(.invalidParameterValue, "CACHE (\(cache)) must be greater than zero") }
       sequence.cache = cache
     }
+    if sequence.cache == SequenceDescriptor.cacheStandard, catalog.clusterVersion < ClusterVersion.heldSequences {
+      sequence.cache = nil
+    }
     if let option = given["cycle"] { sequence.isCyclic = option.value != .text("false") }
     if case .list(let names)? = given["owned_by"]?.value { ownedBy = names }
     if let option = given["sequence_name"] {
@@ -129,7 +137,9 @@ struct SequenceBuilder {
 extension NewSequence {
   /// That of a serial or identity column.
   /// - Parameter freeName: its name, unless `SEQUENCE NAME` gives one.
-  init(for column: ColumnDescriptor, _ options: [OptionSyntax], cache: Int64, freeName: () -> String) throws(SQLError) {
+  init(for column: ColumnDescriptor, _ options: [OptionSyntax], in context: BindingContext, freeName: () -> String)
+    throws(SQLError)
+  {
     if let option = options.first(where: { $0.name == "as" }) {
       throw SQLError(.syntaxError, "conflicting or redundant options", at: option.location)
     }
@@ -141,7 +151,7 @@ extension NewSequence {
       if case .list(let names) = option.value { name = names.last }
     }
     let builder = try SequenceBuilder(
-      type: column.type.kind, cache: cache, options.filter { $0.name != "sequence_name" })
+      type: column.type.kind, options.filter { $0.name != "sequence_name" }, in: context)
     self.init(name: name ?? freeName(), column: column.id, sequence: builder.sequence)
   }
 }

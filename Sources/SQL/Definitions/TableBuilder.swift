@@ -397,7 +397,7 @@ struct TableBuilder {
   }
 
   private mutating func addSequence(for column: ColumnDescriptor, options: [OptionSyntax]) throws(SQLError) {
-    let new = try NewSequence(for: column, options, cache: context.sequenceCache) {
+    let new = try NewSequence(for: column, options, in: context) {
       context.freeRelationName(tableName, [column.name], "seq", schema: schema) { name in
         sequences.contains { $0.name == name }
       }

@@ -15,6 +15,14 @@ package final class HomeKey: Sendable {
   package let table: TableID
   /// The first one counts that leads to a tablet.
   private let hints: [Hint]
+  /// Those that the defaults of its first row take values of.
+  private let sequences: [TableID]
+  /// The one among them that makes the first key column.
+  private let sequenceOfKey: TableID?
+  package let needsRecording: Bool
+
+  /// Whether it takes values of sequences, or computes volatile ones for the rows that it changes.
+  package var drawsValues: Bool { needsRecording || !sequences.isEmpty }
 
   private static let rowsMax = 1_000.0
 
@@ -27,6 +35,11 @@ package final class HomeKey: Sendable {
       all += own
     }
     table = changed.id
+    var sources: [ColumnSource] = []
+    if case .insert(let insert) = plan.body { sources = insert.sourcesOfFirstRow }
+    sequences = sources.flatMap(\.sequences)
+    sequenceOfKey = changed.keyPositions.first.flatMap { sources.dropFirst($0).first?.sequences.first }
+    needsRecording = plan.body.needsRecording
     // Another table tells the tenant, if it is distributed.
     let isOwn = { (hint: Hint) in hint.relation.indexedTable ?? hint.relation.id == changed.id }
     hints = all.filter(isOwn) + all.filter { !isOwn($0) && $0.relation.primaryKey.hashColumnCount > 0 }
@@ -99,22 +112,31 @@ package final class HomeKey: Sendable {
       else { continue }
       return part.tablet
     }
-    return nil
+    // The holder of that sequence has the greatest keys.
+    guard let holder = sequenceOfKey.flatMap(catalog.sequenceHolder)?.tablet, holder != .catalog else { return nil }
+    return holder
+  }
+
+  /// Whether the leader of that tablet holds a sequence of which the statement takes values.
+  package func takesValues(from tablet: TabletID, in catalog: CatalogSnapshot) -> Bool {
+    sequences.contains { catalog.sequenceHolder($0)?.tablet == tablet }
   }
 }
 
 extension PhysicalInsert {
+  fileprivate var sourcesOfFirstRow: [ColumnSource] {
+    switch source {
+    case .values(let rows): rows.first ?? []
+    case .query(_, let sources): sources
+    }
+  }
+
   /// As far as expressions give it.
   fileprivate var keyOfFirstRow: [Expression] {
     var output: [Expression] = []
-    let sources: [ColumnSource]
-    switch source {
-    case .values(let rows): sources = rows.first ?? []
-    case .query(let query, let own):
-      sources = own
-      if case .plain(let projection) = query.bound.shape {
-        output = projection.map { $0.guessing(query.bound.subqueries.map(\.guess)) }
-      }
+    let sources = sourcesOfFirstRow
+    if case .query(let query, _) = source, case .plain(let projection) = query.bound.shape {
+      output = projection.map { $0.guessing(query.bound.subqueries.map(\.guess)) }
     }
     var values: [Expression] = []
     for position in table.keyPositions {

@@ -41,8 +41,14 @@ package struct StatementShape: Sendable {
   package var fitsLeaderWrite: Bool
   /// Whether the statement first looks for its rows in this node's region, and chooses its plan by the result.
   package var looksInRegion: Bool
+  /// Whether it takes values of sequences or volatile ones, for which one write may not be enough.
+  package var drawsValues: Bool
 
-  package init(fitsLeaderQuery: Bool = false, fitsLeaderWrite: Bool = false, looksInRegion: Bool = false) {
+  package init(
+    fitsLeaderQuery: Bool = false, fitsLeaderWrite: Bool = false, looksInRegion: Bool = false,
+    drawsValues: Bool = false
+  ) {
+    self.drawsValues = drawsValues
     self.fitsLeaderQuery = fitsLeaderQuery
     self.fitsLeaderWrite = fitsLeaderWrite
     self.looksInRegion = looksInRegion

@@ -10,6 +10,8 @@ package enum Routing {
     if shape.fitsLeaderQuery || shape.fitsLeaderWrite {
       if history.hasAskedLeader { return .gateway(.declined) }
       if situation.readsPast { return .gateway(.readsPast) }
+      // The gateway would need further requests: for values that the leader holds, or to compute those that a replay repeats.
+      if shape.drawsValues, home == .elsewhere([]), !history.hasAskedHome { return .home }
       if shape.fitsLeaderWrite { return .leaderWrite }
       // A statement that is all of its transaction begins one only for reads that have to share a snapshot.
       let hasSnapshot = situation.runsAlone && (situation.hasTransaction || shape.looksInRegion)

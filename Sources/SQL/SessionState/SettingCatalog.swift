@@ -112,9 +112,9 @@ enum SettingCatalog {
       setting(
         "apus.read_time", .string, "", client, "Sets the time as of which the session reads; it cannot write then."),
       setting(
-        "apus.sequence_cache", .integer(1...Int(Int32.max), unit: nil), String(SequenceDescriptor.cacheStandard),
+        "apus.sequence_cache", .integer(0...Int(Int32.max), unit: nil), "0",
         client,
-        "Sets the CACHE of new sequences that name none; with 1 their values ascend across all nodes."),
+        "Sets the CACHE of new sequences that name none; with 0 it follows from their table."),
       setting(
         "apus.traceparent", .string, "", "Reporting and Logging / What to Log",
         "Sets the application's span, in whose trace the session's statements are recorded."),

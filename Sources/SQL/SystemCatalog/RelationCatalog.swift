@@ -266,7 +266,7 @@ enum RelationCatalog {
       object.sequence.map {
         [
           .oid(object.id.rawValue), .oid($0.type.oid), .int8($0.start), .int8($0.increment), .int8($0.maximum),
-          .int8($0.minimum), .int8($0.cache), .bool($0.isCyclic),
+          .int8($0.minimum), .int8(input.catalog.cache(of: object)), .bool($0.isCyclic),
         ]
       }
     }

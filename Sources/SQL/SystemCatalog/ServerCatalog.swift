@@ -167,7 +167,7 @@ package enum ServerCatalog {
       return [
         .text(object.schema), .text(object.name), input.ownerName(of: object), .oid(sequence.type.oid),
         .int8(sequence.start), .int8(sequence.minimum), .int8(sequence.maximum), .int8(sequence.increment),
-        .bool(sequence.isCyclic), .int8(sequence.cache),
+        .bool(sequence.isCyclic), .int8(input.catalog.cache(of: object)),
       ]
     }
   }

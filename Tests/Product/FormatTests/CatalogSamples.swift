@@ -109,9 +109,11 @@ extension Sample {
     owned.access = Example.access
     var filled = Example.table([.int4, .int8])
     filled.columns[1].readableFrom = Example.time
+    var cached = TableDescriptor(.sequence(owner: nil), id: TableID(16_500), schema: "s", name: "o")
+    cached.sequences = [SequenceDescriptor(cache: SequenceDescriptor.cacheStandard)]
     return [
       ("table", .table(table)), ("table with an owner", .table(owned)), ("materialized view", .table(materialized)),
-      ("filled column", .table(filled)),
+      ("filled column", .table(filled)), ("sequence that names CACHE 100", .table(cached)),
     ]
       + kinds.map { name, kind -> (String, CatalogRecord) in
         var object = TableDescriptor(kind, id: TableID(16_500), schema: "s", name: "o")

@@ -20,6 +20,7 @@ extension Sample {
     // Tablet 7 without an epoch or a split, and with statement 4. Sequence 9 with the value 13.
     let stake: [UInt8] = [7, 0, 4, 0]
     let values: [UInt8] = [1, 9, 1, 26]
+    let counter = joined([9], written { $0.write(StorageID(table: 2)) })
     let sent = joined(
       [1, 1, 1, 2, 1, 3], written { $0.write([[.int4(1)], []] as [Row]) }, written { $0.write("serializable") },
       [0, 12, 14])
@@ -50,6 +51,10 @@ extension Sample {
         }
       },
       Sample("values for a home", bytes: [11, 9, 2, 1, 26, 9]) { try ValuesRequest(decoding: $0).encoded() },
+      Sample("values of a holder", bytes: joined(counter, [7, 2])) { try HeldValuesRequest(decoding: $0).encoded() },
+      Sample("values left of a range", bytes: joined(counter, [26, 1])) {
+        try LeftValuesRequest(decoding: $0).encoded()
+      },
       Sample("commit with an answer", bytes: step.encoded()) { try TransactionRequest(decoding: $0).encoded() },
     ]
   }

@@ -31,6 +31,9 @@ struct RoutingTests {
     #expect(routes(StatementShape(fitsLeaderQuery: true)) == [.leaderQuery, .gateway(.declined)])
     #expect(routes(StatementShape(fitsLeaderWrite: true), home: .elsewhere([])) == [.leaderWrite, .gateway(.declined)])
     #expect(routes(StatementShape(), home: .elsewhere([])) == [.home, .gateway(.declined)])
+    let drawing = StatementShape(fitsLeaderWrite: true, drawsValues: true)
+    #expect(routes(drawing, home: .elsewhere([])) == [.home, .leaderWrite, .gateway(.declined)])
+    #expect(routes(drawing, home: .here) == [.leaderWrite, .gateway(.declined)])
     #expect(routes(StatementShape()) == [.gateway(.plan)])
     #expect(routes(StatementShape(), home: .here) == [.gateway(.leadsRows)])
   }

@@ -38,7 +38,7 @@ struct BusySequenceTests {
   @Test(
     "keep to a CACHE that was chosen, and leave values of a short one to other nodes",
     arguments: [
-      "CACHE 50", "MAXVALUE 5000",
+      "CACHE 50", "MAXVALUE 5000 CACHE 100",
     ])
   func exact(option: String) throws {
     let cluster = try cluster()
@@ -77,7 +77,7 @@ struct BusySequenceTests {
     for round in 0..<4 {
       let running = try sessions.map { try $0.start(take(500)) }
       if round == 2 { cluster.crash(lost, .powerCut) }
-      try owner.run("ALTER SEQUENCE s CACHE \(round % 2 == 0 ? 40 : 100)")
+      try owner.run("ALTER SEQUENCE s CACHE \([40, 1, 1, 100][round])")
       values += try running.flatMap { numbers(try $0()) }
     }
     #expect(values.count == 8_000 && Set(values).count == values.count, "SEED=\(seed)")

@@ -347,6 +347,10 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case homeStatement = 48
   /// That node asks the statement's gateway for values of a sequence.
   case homeValues = 49
+  /// Values of a sequence, from the leader that holds it.
+  case heldValues = 110
+  /// What a node has left of a sequence's newest range.
+  case leftValues = 111
   /// The rows of `pg_stat_statements` that a node has counted.
   case statements = 50
   /// `pg_stat_statements_reset`.

@@ -20,6 +20,8 @@ struct ReadOffer: Sendable {
   var prepared: [TransactionLedger.Staged]
   /// The end of the leader's lease, in monotonic nanoseconds.
   var leaseEnd: UInt64
+  /// `TabletLeader.since`.
+  var tenure: UInt64
   var historyCutoff: HybridTime
   /// Keys from here on belong to another tablet.
   var end: [UInt8]?
@@ -57,6 +59,8 @@ final class ReadOffers: Sendable {
     }
   }
 
+  func offer(of tablet: TabletID) -> ReadOffer? { entries.withLock { $0[tablet]?.offer } }
+
   func use(_ tablet: TabletID, for origin: NodeID) -> ReadOffer? {
     entries.withLock { entries in
       entries[tablet]?.uses[origin, default: 0] += 1
@@ -76,7 +80,7 @@ extension TabletReplica {
     replaceReadOffer(
       with: ReadOffer(
         store: store, time: time, appliedTime: appliedTime, prepared: Array(ledger.staged.values), leaseEnd: leaseEnd,
-        historyCutoff: historyCutoff, end: cuts.last?.key,
+        tenure: leader.since, historyCutoff: historyCutoff, end: cuts.last?.key,
         relations: relations))
   }
 

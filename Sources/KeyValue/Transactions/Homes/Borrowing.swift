@@ -6,11 +6,13 @@ import Synchronization
 import Tablet
 import Values
 
-/// What a home keeps of a `Loan` while its statement runs. The statement takes all values of sequences from the gateway, so those of one
-/// session ascend wherever its statements run.
+/// What a home keeps of a `Loan` while its statement runs. The statement takes the values of a sequence from its holder, or else from
+/// the gateway, so those of one session ascend wherever its statements run.
 final class Borrowing: Sendable {
   private struct State {
     var values: [TableID: LentValues]
+    /// Those that holders have given.
+    var held: SmallDictionary<TableID, [Int64]> = [:]
     var hasWaited = false
     var isDeclined = false
   }
@@ -49,16 +51,38 @@ final class Borrowing: Sendable {
   /// have the changes of that row in the wrong order.
   func noteWait() { state.withLock { $0.hasWaited = true } }
 
-  func cachedValues(of sequence: TableID, count: Int) -> [Int64]? {
-    state.withLock { state in
+  /// The gateway runs the statement again, and should get the same values.
+  func giveBackHeldValues(to home: Gateway) {
+    for (sequence, values) in state.withLock({ $0.held }) {
+      home.giveBack(values[...], of: sequence, takenSince: loan.catalogVersion)
+    }
+  }
+
+  private func note(held values: [Int64], of sequence: TableID) {
+    state.withLock { $0.held.change(sequence, default: []) { if $0.isEmpty { $0 = values } else { $0 += values } } }
+  }
+
+  func cachedValues(of sequence: TableID, count: Int, through home: Gateway) -> [Int64]? {
+    if home.catalog.sequenceHolder(sequence)?.tablet != nil {
+      let values = home.cachedValues(of: sequence, count: count, in: nil)
+      if let values { note(held: values, of: sequence) }
+      return values
+    }
+    return state.withLock { state in
       guard !state.hasWaited, let left = state.values[sequence]?.left, left.count >= count else { return nil }
       state.values[sequence]?.takenCount += count
       return Array(left.prefix(count))
     }
   }
 
-  func nextValues(of sequence: TableID, count: Int, through router: Router) async throws(SQLError) -> [Int64] {
-    if let values = cachedValues(of: sequence, count: count) { return values }
+  func nextValues(of sequence: TableID, count: Int, through home: Gateway) async throws(SQLError) -> [Int64] {
+    if let values = cachedValues(of: sequence, count: count, through: home) { return values }
+    let router = home.router
+    if home.catalog.sequenceHolder(sequence)?.tablet != nil {
+      guard let values = try? await home.nextValues(of: sequence, count: count, for: .ofHome) else { throw decline() }
+      note(held: values, of: sequence)
+      return values
+    }
     let unused = state.withLock { state in
       let left = Array(state.values[sequence]?.left ?? [])
       state.values[sequence]?.all.removeLast(left.count)
@@ -80,6 +104,11 @@ final class Borrowing: Sendable {
     }
     return values
   }
+}
+
+extension SequenceUser {
+  /// The search for deadlocks would not see its wait for another transaction.
+  static let ofHome = SequenceUser(transaction: nil, lockTimeoutMilliseconds: 1, deadline: nil)
 }
 
 /// A home asks the gateway of its statement for more values of a sequence.

@@ -42,9 +42,7 @@ final class HomeService: Sendable {
       if self.isFirst(RequestID(client: router.ids.client, sequence: request.number)) {
         gateway.giveBack(request.unused[...], of: request.sequence, takenSince: request.catalogVersion)
       }
-      // The search for deadlocks would not see a wait here.
-      let user = SequenceUser(transaction: nil, lockTimeoutMilliseconds: 1, deadline: nil)
-      let values = try? await gateway.nextValues(of: request.sequence, count: request.count, for: user)
+      let values = try? await gateway.nextValues(of: request.sequence, count: request.count, for: .ofHome)
       return (values.map(TabletAnswer.done) ?? .notReady).encoded { $0.write(values: $1) }
     }
   }
@@ -68,6 +66,7 @@ final class HomeService: Sendable {
       let reply = await run(loan.bytes, transaction, tablets.hosts.firstIndex { $0 === host } ?? 0)
       return await Self.finish(transaction, borrowing.isDeclined ? nil : reply, of: loan)
     }
+    if case .done(let returned) = answer, returned.bytes == nil { borrowing.giveBackHeldValues(to: gateway) }
     return answer.map { given in
       var returned = given
       returned.lastRead = transaction.snapshotTime

@@ -65,8 +65,8 @@ package struct BindingContext: Sendable {
   package var isForDefinition = false
   /// Whether it needs no more of the functions that it calls than their signatures.
   var skipsBodies = false
-  /// `apus.sequence_cache`.
-  package var sequenceCache = SequenceDescriptor.cacheStandard
+  /// `apus.sequence_cache`; nil for 0.
+  package var sequenceCache: Int64?
   /// Whether it binds the default of a column.
   package var isInDefault = false
   /// In the RETURNING of an INSERT that reads `xmax`.

@@ -25,7 +25,9 @@ struct HomeCall {
   init?(_ execution: Execution, in session: isolated SQLSession) {
     guard session.routines.frames.isEmpty, session.standIn == nil, !session.recording.isReplaying,
       let planned = execution.planned,
-      let key = planned.homeKey, let tablet = key.tablet(in: session.catalog, execution.evaluation)
+      let key = planned.homeKey, let tablet = key.tablet(in: session.catalog, execution.evaluation),
+      !planned.shape.fitsLeaderWrite || key.takesValues(from: tablet, in: session.catalog)
+        || key.needsRecording && session.recording.draws.isRecording
     else { return nil }
     self.execution = execution
     self.planned = planned

@@ -48,17 +48,20 @@ final class PlannedStatement: Sendable {
     let explained: PhysicalStatement? = if case .explain(let inner) = plan.body { inner.statement } else { nil }
     let isOneWrite = context.optimizes && plan.slots.isEmpty && (explained ?? plan).isOneWrite(in: context.catalog)
     writesInSteps = plan.changesRows && CompiledWrites.of(plan).takesSteps(in: context.catalog)
+    let mayDraw = if case .insert = (explained ?? plan).body { true } else { (explained ?? plan).body.needsRecording }
     // A home makes its own plan, which a snapshot of one region would not cover.
-    let mayGoHome = context.optimizes && !isOneWrite && near == nil && nearPremises.isEmpty
-    homeKey =
+    let mayGoHome = context.optimizes && (!isOneWrite || mayDraw) && near == nil && nearPremises.isEmpty
+    let home =
       mayGoHome && !(explained ?? plan).changesRegionalRows(in: context.catalog) ? HomeKey(explained ?? plan) : nil
+    homeKey = isOneWrite && home?.drawsValues == false ? nil : home
     if case .select(let query) = plan.body, let place {
       leaderQuery = LeaderQuery(query.tree, place, in: context.catalog)
     } else {
       leaderQuery = nil
     }
     shape = StatementShape(
-      fitsLeaderQuery: leaderQuery != nil, fitsLeaderWrite: isOneWrite, looksInRegion: near != nil)
+      fitsLeaderQuery: leaderQuery != nil, fitsLeaderWrite: isOneWrite, looksInRegion: near != nil,
+      drawsValues: homeKey?.drawsValues == true)
   }
 
   /// The keys that an execution can read (`ReadScope`).
