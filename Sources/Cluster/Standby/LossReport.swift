@@ -110,8 +110,7 @@ private struct Leaf {
   /// - Parameter database: nil for the cluster's own.
   private static func format(of database: String?, in catalog: CatalogSnapshot) -> FormatSettings {
     let view = database.map { DatabaseName(name: $0).view(of: catalog) } ?? catalog
-    let facts = SessionFacts(
-      user: RoleDescriptor.superuserName, database: database ?? DatabaseDescriptor.ownName, processID: 0)
+    let facts = SessionFacts(ofNodeIn: database ?? DatabaseDescriptor.ownName)
     var format = FormatSettings.standard
     format.names = ObjectNames(CatalogNames(catalog: view, searchPath: [], facts: facts))
     return format

@@ -47,8 +47,11 @@ extension Upkeep {
     }
     defer { release() }
     let loops = node.runtime.loops
-    let made = try await sessions.forUpkeep(expiring: table).withStatements(of: author).makeSession(
-      user: user, database: database, settings: settings.sorted(by: <).map { ($0, $1) } + [("application_name", name)],
+    var factory = sessions
+    factory.expiringTable = table
+    let made = try await factory.makeSession(
+      for: Principal(user: user, author: author, token: .none), database: database,
+      settings: settings.sorted(by: <).map { ($0, $1) } + [("application_name", name)],
       processID: processID, loop: loops[abs(number % loops.count)])
     guard let session = made as? SQLSession else { preconditionFailure("the factory makes no other sessions") }
     var client = SessionClient(address: nil) { _ in session.abandon() }

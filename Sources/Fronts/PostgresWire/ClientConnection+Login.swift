@@ -136,8 +136,10 @@ extension ClientConnection {
     }
     self.key = key
     do {
+      let token = claims.map { TokenLimits.bearer(claims: $0) } ?? .none
       let session = try await services.factory.makeSession(
-        user: request.user, database: request.database, settings: request.settings.map { ($0.name, $0.value) },
+        for: Principal(user: request.user, author: .client, token: token), database: request.database,
+        settings: request.settings.map { ($0.name, $0.value) },
         processID: key.processID, loop: loop)
       self.session = session
       requester = Requester(sink: self, needsAdmission: true) { result in
@@ -149,7 +151,6 @@ extension ClientConnection {
         loop.execute { self.assumeIsolated { $0.end(error, urgently: true) } }
       }
       client.port = socket.peerPort
-      client.claims = claims
       client.tls = tls.map { ($0.facts.version, $0.facts.cipher) }
       client.hear = { [loop] message in
         // What a client has said itself it hears before the end of its statement.

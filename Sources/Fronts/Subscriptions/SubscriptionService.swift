@@ -49,7 +49,7 @@ package final class SubscriptionService: PublisherPlane {
 
   /// - Parameter keys: gives each worker's session its process id.
   package func start(_ factory: SQLSessionFactory, _ keys: CancelKeys) {
-    var sessions = factory.withStatements(of: .apus)
+    var sessions = factory
     sessions.makesSubscribers = true
     let supervisor = runtime.spawn { [self, sessions] in
       while await runtime.sleep(nanoseconds: runtime.loops[0].delay(every: Self.intervalNanoseconds)) {

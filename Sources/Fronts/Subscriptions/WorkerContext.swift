@@ -59,7 +59,7 @@ struct WorkerSessions: Sendable {
     defer { keys.release(key) }
     let name = "subscription \(subscription.plainName)"
     let session: any Session = try await factory.makeSession(
-      user: "apus", database: subscription.nameOfDatabase ?? DatabaseDescriptor.ownName,
+      for: .node, database: subscription.nameOfDatabase ?? DatabaseDescriptor.ownName,
       settings: LocalSession.settings.map { ($0.key, $0.value) } + [("application_name", name)],
       processID: key.processID, loop: runtime.loops[(Int(subscription.id.rawValue) + number) % runtime.loops.count])
     await session.attach(SessionClient(address: nil) { [endWorker] _ in endWorker() })

@@ -37,7 +37,7 @@ package final class APIServices: Sendable {
   ) {
     self.settings = settings
     self.node = node
-    self.sessions = sessions.forKnownRoles()
+    self.sessions = sessions
     self.sql = sql
     sessionLimits = limits
     logins = Logins(node: node, tokens: tokens, gatekeeper: gatekeeper, passwords: passwords)
@@ -57,9 +57,9 @@ package final class APIServices: Sendable {
   var catalog: CatalogSnapshot { database.map { planes.plane(of: $0, node.gateway).catalog } ?? node.gateway.catalog }
 
   var facts: SessionFacts {
-    SessionFacts(
-      user: Gatekeeper.admin, database: settings.database, processID: 0,
-      clusterDatabases: sessionLimits.databases.sorted())
+    var facts = SessionFacts(ofNodeIn: settings.database)
+    facts.clusterDatabases = sessionLimits.databases.sorted()
+    return facts
   }
 
   /// The schema that stands for the API's database; nil for the cluster's own.

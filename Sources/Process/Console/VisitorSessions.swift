@@ -53,7 +53,8 @@ struct VisitorSessions: Sendable {
   {
     if let obstacle = visitor.obstacle(database) { throw SQLError("28000", obstacle) }
     return try await factory.makeSession(
-      user: visitor.role, database: database, settings: Self.settings + settings, processID: processID, loop: loop)
+      for: .client(visitor.role), database: database, settings: Self.settings + settings, processID: processID,
+      loop: loop)
   }
 
   /// Runs one statement, and ends the session. The extended protocol refuses a text with several.

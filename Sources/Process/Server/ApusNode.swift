@@ -182,7 +182,6 @@ package final class ApusNode: Sendable {
     var limits = SessionLimits()
     limits.analyzesByItself = true
     if files != nil {
-      limits.trustsAnyName = false
       limits.audit = { user, database, tag, text in
         audit.record("statement", "\(tag)", ["user": "\(user)", "database": "\(database)", "text": "\(text)"])
       }

@@ -1,6 +1,7 @@
 import Node
 import Runtime
 import SQL
+import SessionState
 import Values
 
 /// Lets clients in only once the node knows the cluster: before, it would deny tables that exist.
@@ -16,10 +17,11 @@ struct GatedSessions: SessionFactory {
   }
 
   func makeSession(
-    user: String, database: String, settings: [(name: String, value: String)], processID: Int32, loop: any Loop
+    for principal: Principal, database: String, settings: [(name: String, value: String)], processID: Int32,
+    loop: any Loop
   ) async throws(SQLError) -> any Session {
     try await requireReady()
     return try await inner.makeSession(
-      user: user, database: database, settings: settings, processID: processID, loop: loop)
+      for: principal, database: database, settings: settings, processID: processID, loop: loop)
   }
 }

@@ -10,8 +10,8 @@ extension SQLSessionFactory {
     let settings = [
       ("search_path", "pg_catalog"), ("statement_timeout", "60s"), ("default_transaction_read_only", "off"),
     ]
-    let session = try await withStatements(of: .apus).makeSession(
-      user: "apus", database: "apus", settings: settings, processID: 0, loop: loop)
+    let session = try await makeSession(
+      for: .node, database: "apus", settings: settings, processID: 0, loop: loop)
     var failure: SQLError?
     do throws(SQLError) { try await session.simpleQuery(sql, sink: RowSink()) } catch { failure = error }
     await session.terminate()

@@ -109,7 +109,7 @@ extension Definer {
       }
       function.traits.settings.removeAll { $0.name == name }
       guard let value else { continue }
-      try rights.requireMaySet(name)
+      try facts.requireMaySet(name, settings, catalog)
       var probe = settings
       try probe.beginCall(with: [.init(name: name, value: value)])
       function.traits.settings.append(.init(name: name, value: value))

@@ -53,7 +53,7 @@ package struct IndexShare: Sendable {
     -> Outcome
   {
     let dataPlane: any DataPlane = database.map { DatabasePlanes().plane(of: $0, cluster) } ?? cluster
-    let facts = SessionFacts(user: "", database: database?.name ?? DatabaseDescriptor.ownName, processID: 0)
+    let facts = SessionFacts(ofNodeIn: database?.name ?? DatabaseDescriptor.ownName)
     let activity = SessionActivity(facts: facts, startMicroseconds: 0)
     activity.begin(WorkProgress(.createIndexBesideWriters, table: table))
     let changes = SchemaChanges(

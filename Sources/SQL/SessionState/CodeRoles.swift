@@ -3,19 +3,6 @@ import Schema
 import Syntax
 import Values
 
-/// Who has written the statements that a session runs.
-package enum StatementAuthor: Sendable {
-  /// Users' code runs with the roles that PostgreSQL gives it.
-  case client
-  /// The role of a scheduled job, which no client watches.
-  case job
-  /// Apus itself: expiry, a subscription, an import, `apus check`, or the scheduler of jobs.
-  case apus
-
-  /// The startup option with which a program, such as `apus import`, asks for `CodeRoles`.
-  package static let option = "apus.code_runs_as_owner"
-}
-
 /// Chooses the role of users' code that runs without a client. The code gets no right that one of its authors lacks.
 ///
 /// A role is weaker than another one if the other can `SET ROLE` to it, and not the reverse. `PUBLIC` is weaker than all.

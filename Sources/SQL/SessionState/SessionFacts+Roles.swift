@@ -3,8 +3,7 @@ import Operations
 import Schema
 import Values
 
-/// Roles as one session sees them. A client that has connected under a name that is no role is the superuser, and knows the
-/// superuser by that name.
+/// Roles as one session sees them.
 extension SessionFacts {
   /// The name of the catalog's record of a database.
   package func record(ofDatabase name: String) -> String {
@@ -23,15 +22,11 @@ extension SessionFacts {
   /// - Throws: 42704 where there is none.
   package func role(named name: String, in catalog: CatalogSnapshot) throws(SQLError) -> RoleID {
     if let role = catalog.roleObject(named: name) { return role.id }
-    if loginRole == .superuser, name.utf8.elementsEqual(user.utf8) { return .superuser }
     throw SQLError(.undefinedObject, "role \"\(name)\" does not exist")
   }
 
   /// Nil for a role that was dropped.
-  package func name(of role: RoleID, in catalog: CatalogSnapshot) -> String? {
-    if role == .superuser, loginRole == .superuser, catalog.roleObject(named: user) == nil { return user }
-    return catalog.roleObject(role)?.name
-  }
+  package func name(of role: RoleID, in catalog: CatalogSnapshot) -> String? { catalog.roleObject(role)?.name }
 
   /// As `pg_get_userbyid` has it.
   package func shownName(of role: RoleID, in catalog: CatalogSnapshot) -> String {
@@ -90,6 +85,6 @@ extension Rights {
 }
 
 extension CatalogSnapshot {
-  /// The role that a session has logged in as. A name that is no role stands for the superuser.
+  /// The role that a session has logged in as. If that was dropped or renamed, others need the rights over a superuser's session.
   package func role(of session: SessionStatus) -> RoleID { roleObject(named: session.user)?.id ?? .superuser }
 }

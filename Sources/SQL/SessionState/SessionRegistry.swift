@@ -272,8 +272,6 @@ package struct SessionClient: Sendable {
   package var hear: @Sendable (ChannelMessage) -> Void = { _ in }
   /// Nil without TLS.
   package var tls: (version: String, cipher: String)?
-  /// Those of its token, as a JSON object; nil without a token.
-  package var claims: String?
 
   package init(address: String?, end: @escaping @Sendable (SQLError) -> Void) {
     self.address = address

@@ -289,15 +289,17 @@ package struct Settings: Sendable {
   // MARK: - Requests over HTTP
 
   /// Takes the claims of a verified token, in the place of all that the client or a stored setting has said of them.
-  package mutating func start(claims: String) {
+  package mutating func start(under limits: TokenLimits) {
+    if case .none = limits { return }
     for key in values.all.keys where TokenClaims.covers(key) {
       values[key] = nil
       initial[key] = nil
     }
-    start(request: [(TokenClaims.setting, claims), (TokenClaims.lock, "on")])
+    if case .bearer(let claims) = limits { start(request: [(TokenClaims.setting, claims)]) }
+    start(request: [(TokenClaims.lock, "on")])
   }
 
-  package var hasToken: Bool { values[TokenClaims.lock] == "on" }
+  var hasToken: Bool { values[TokenClaims.lock] == "on" }
 
   /// Takes values that describe a request. Their names are in lower case, and none is that of a built-in setting.
   package mutating func start(request: [(name: String, value: String)]) {

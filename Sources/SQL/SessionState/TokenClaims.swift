@@ -14,6 +14,6 @@ package enum TokenClaims {
   static func refusal(toSet key: String) -> SQLError {
     SQLError(
       .insufficientPrivilege, "permission denied to set parameter \"\(key)\"",
-      detail: "The claims of this session are those of its token.")
+      detail: "Only a token gives claims to its bearer, and to code that a bearer may have written.")
   }
 }

@@ -327,10 +327,11 @@ struct FakeFactory: SessionFactory {
   }
 
   func makeSession(
-    user: String, database: String, settings: [(name: String, value: String)], processID: Int32, loop: any Loop
+    for principal: Principal, database: String, settings: [(name: String, value: String)], processID: Int32,
+    loop: any Loop
   ) async throws(SQLError) -> any Session {
     let given = settings.map { " \($0.name)=\($0.value)" }.joined()
-    journal.note("session of \(user) on \(database)\(given)")
+    journal.note("session of \(principal.user) on \(database)\(given)")
     if database == "missing" { throw SQLError(.invalidCatalogName, "database \"missing\" does not exist") }
     return FakeSession(loop: loop, journal: journal, alwaysWaits: alwaysWaits)
   }

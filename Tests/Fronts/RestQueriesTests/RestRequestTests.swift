@@ -16,7 +16,7 @@ private let catalog: APICatalog = {
       constraintName: "birds_pkey", hashColumnCount: 0, columns: [KeyColumn(column: 0, descending: false)]), checks: [],
     storage: StorageID(table: 20_000), sequences: [])
   let snapshot = CatalogSnapshot(version: 1, tables: [table.id: table], tablets: [:], nodes: [:])
-  return APICatalog(snapshot, facts: SessionFacts(user: "apus", database: "apus", processID: 0))
+  return APICatalog(snapshot, facts: SessionFacts(ofNodeIn: "apus"))
 }()
 
 private func request(_ query: String, _ method: RestRequest.Method = .get, body: String = "") throws(RestError)

@@ -1,5 +1,6 @@
 import Keys
 import SQL
+import SessionState
 import Testing
 import Values
 
@@ -20,7 +21,7 @@ import Values
       return TestSession(
         plane: plane, loop: loop,
         session: try await factory.makeSession(
-          user: "tester", database: database, settings: [], processID: 1, loop: loop))
+          for: .client("apus"), database: database, settings: [], processID: 1, loop: loop))
     }
 
     func database(with options: String) async throws -> TestSession {

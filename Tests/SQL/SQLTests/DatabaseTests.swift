@@ -1,4 +1,5 @@
 import SQL
+import SessionState
 import Testing
 import Values
 
@@ -13,7 +14,7 @@ import Values
       return TestSession(
         plane: plane, loop: loop,
         session: try await factory.makeSession(
-          user: "tester", database: database, settings: [], processID: 1, loop: loop))
+          for: .client("apus"), database: database, settings: [], processID: 1, loop: loop))
     }
     let first = try await connect("apus")
     await #expect(throws: SQLError(.invalidCatalogName, "database \"shop\" does not exist")) {

@@ -1,6 +1,7 @@
 import Passwords
 import SQL
 import Schema
+import SessionState
 import Synchronization
 import Syntax
 import Testing
@@ -8,12 +9,12 @@ import Values
 
 /// What a node's login and its audit log get from sessions.
 @Suite struct LoginTests {
-  @Test("A secure node admits only roles")
-  func unknownName() async throws {
-    var limits = SessionLimits()
-    limits.trustsAnyName = false
-    await #expect(throws: SQLError("28000", "role \"tester\" does not exist")) {
-      _ = try await TestSession(limits: limits)
+  @Test("A name that is no role gets no session", arguments: ["nobody", "Apus", "postgres", "dropped"])
+  func unknownName(_ name: String) async throws {
+    let first = try await TestSession()
+    _ = await first.transcript("CREATE USER dropped; DROP USER dropped")
+    await #expect(throws: SQLError("28000", "role \"\(name)\" does not exist")) {
+      _ = try await first.another(for: .client(name))
     }
   }
 
@@ -24,10 +25,10 @@ import Values
     let factory = SQLSessionFactory(
       dataPlane: first.plane, clock: TestClock(), random: SeededSource(1), limits: SessionLimits())
     let session = try await factory.makeSession(
-      user: "tester", database: "apus", settings: [("role", "limited")], processID: 43, loop: first.loop)
+      for: .client("apus"), database: "apus", settings: [("role", "limited")], processID: 43, loop: first.loop)
     let second = TestSession(plane: first.plane, loop: first.loop, session: session)
     _ = await second.transcript("SET SESSION AUTHORIZATION other; RESET SESSION AUTHORIZATION")
-    #expect(await second.transcript("SELECT session_user || ' as ' || current_user").contains("tester as limited"))
+    #expect(await second.transcript("SELECT session_user || ' as ' || current_user").contains("apus as limited"))
   }
 
   @Test("A password is kept as a verifier, and shows in no audit record and no error")
@@ -53,7 +54,7 @@ import Values
       await session.transcript("ALTER USER ann PASSWORD 'md5\(String(repeating: "a", count: 32))'").contains("0A000"))
     #expect(
       records.all.withLock { $0 } == [
-        "tester apus CREATE ROLE: CREATE USER ann PASSWORD '********' VALID UNTIL '********'"
+        "apus apus CREATE ROLE: CREATE USER ann PASSWORD '********' VALID UNTIL '********'"
       ])
   }
 

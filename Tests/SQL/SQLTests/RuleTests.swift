@@ -68,7 +68,7 @@ import Testing
   ) {
     let binding = BindingContext(
       catalog: catalog, virtualTables: VirtualTables([]), searchPath: ["public"], format: .standard, now: 0,
-      facts: SessionFacts(user: "tester", database: "apus", processID: 1))
+      facts: SessionFacts(of: .client("apus"), role: .superuser, database: "apus", processID: 1))
     let bound = try StatementBinder.plan(try SQLParser.parse(query).statements[0], given: [], context: binding)
     var context = PlanningContext(catalog: catalog, settings: PlanSettings(), optimizes: true, readsPast: false)
     context.node = NodeID(1)

@@ -347,7 +347,7 @@ import Values
       return TestSession(
         plane: plane, loop: loop,
         session: try await factory.makeSession(
-          user: "tester", database: "apus", settings: [], processID: processID, loop: loop))
+          for: .client("apus"), database: "apus", settings: [], processID: processID, loop: loop))
     }
     let (one, other) = (try await make(1), try await make(2))
     let ended = Mutex<SQLError?>(nil)

@@ -87,7 +87,7 @@ struct BulkWriteTests {
         // With runs of the usual size.
         let builder = try await SQLSessionFactory(
           dataPlane: core.gateway, runtime: core.runtime, scheduler: core.scheduler, limits: SessionLimits()
-        ).makeSession(user: "client", database: "apus", settings: [], processID: 1, loop: loop)
+        ).makeSession(for: .client("apus"), database: "apus", settings: [], processID: 1, loop: loop)
         _ = try await builder.run("CREATE UNIQUE INDEX ON w (v)")
         client.cancel()
         await client.value

@@ -182,7 +182,7 @@ private struct Slot {
     try cluster.run(on: node) { [start] core in
       let order = ChangeStream.Order(
         database: nil, selection: .tables(.all) { $0.schema == "public" },
-        facts: SessionFacts(user: "apus", database: "apus", processID: 0))
+        facts: SessionFacts(ofNodeIn: "apus"))
       let stream = ChangeStream(order, from: start, through: core.gateway, on: core.configuration.node)
       let end = try await core.gateway.timeForBackup()
       var lines: [String] = []

@@ -2,6 +2,7 @@ import Node
 import Operations
 import Runtime
 import SQL
+import SessionState
 import Simulation
 import Testing
 import Values
@@ -89,7 +90,7 @@ struct RegionalReadTests {
       let session = try await SQLSessionFactory(
         dataPlane: core.gateway, runtime: core.runtime, scheduler: core.scheduler
       ).makeSession(
-        user: "client", database: "apus", settings: [], processID: Int32(node) << ProcessID.connectionBits,
+        for: .client("apus"), database: "apus", settings: [], processID: Int32(node) << ProcessID.connectionBits,
         loop: core.runtime.loops[0])
       return try await session.run("EXPLAIN \(sql)")
     }

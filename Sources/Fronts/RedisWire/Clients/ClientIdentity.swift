@@ -102,10 +102,7 @@ final class ClientIdentity {
     let name = given == "default" && plane.catalog.roleObject(named: given) == nil ? Gatekeeper.admin : given
     if let gatekeeper { try await pass(gatekeeper, as: name, password: password) }
     let catalog = plane.catalog
-    // Without security, a name that is no role stands for the superuser, as it does in SQL.
-    guard let object = catalog.roleObject(named: name) ?? (gatekeeper == nil ? catalog.roleObject(.superuser) : nil),
-      object.role?.canLogin == true
-    else { throw Self.wrongPassword }
+    guard let object = catalog.roleObject(named: name), object.role?.canLogin == true else { throw Self.wrongPassword }
     let database = DatabaseDescriptor.ownName
     guard Rights(object.id, in: catalog, database: database).has(.connect, on: catalog.databaseObject(named: database))
     else { throw CommandError("permission denied for database \"\(database)\"", code: "NOPERM") }

@@ -23,7 +23,8 @@ final class ClientMonitor {
     address = socket.address
     self.server = server
     meter = server.meter(of: socket.loop)
-    let facts = SessionFacts(user: user, database: DatabaseDescriptor.ownName, processID: caller.processID ?? 0)
+    let facts = SessionFacts(
+      of: .client(user), role: role, database: DatabaseDescriptor.ownName, processID: caller.processID ?? 0)
     activity = SessionActivity(facts: facts, startMicroseconds: server.services.runtime.clock.wallMicroseconds())
     var client = SessionClient(address: address.host) { _ in socket.loop.execute { socket.abort() } }
     client.port = UInt16(exactly: address.port)

@@ -37,6 +37,8 @@ final class PooledSession: @unchecked Sendable {
     var factory = services.sessions
     var database = services.settings.database
     var settings = [("application_name", "apus api"), ("client_encoding", "UTF8")]
+    // Each use brings the claims of its own token.
+    var principal = Principal(user: role, author: .client, token: .bearer(claims: ""))
     switch key.use {
     case .rest(let schema, let isReadOnly, let timeZone):
       factory.servesBearers = true
@@ -44,7 +46,8 @@ final class PooledSession: @unchecked Sendable {
       settings += [("search_path", path), ("role", role)]
       if isReadOnly { settings.append(("default_transaction_read_only", "on")) }
       if let timeZone { settings.append(("timezone", timeZone)) }
-    case .sql(let name, let options, _):
+    case .sql(let name, let options, let hasToken):
+      if !hasToken { principal.token = .none }
       database = String(decoding: name, as: UTF8.self)
       settings.insert(("options", String(decoding: options, as: UTF8.self)), at: 0)
     case .rowTests:
@@ -62,7 +65,7 @@ final class PooledSession: @unchecked Sendable {
     }
     do throws(SQLError) {
       let made = try await factory.makeSession(
-        user: role, database: database, settings: settings, processID: id.processID, loop: loop)
+        for: principal, database: database, settings: settings, processID: id.processID, loop: loop)
       guard let made = made as? SQLSession else { preconditionFailure("the factory makes no other sessions") }
       session = made
     } catch {
@@ -94,10 +97,8 @@ final class PooledSession: @unchecked Sendable {
         session?.abandon()
       }
       client.tls = peer?.tls.map { ($0.version, $0.cipher) }
-      client.claims = caller.token?.claims
       await session.attach(client)
       address = .some(peer?.address.host)
-      token = nil
     }
     if let new = caller.token, new !== token {
       // A policy reads the subject for each row. With a setting of its own, it need not parse the claims for that.

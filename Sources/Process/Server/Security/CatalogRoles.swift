@@ -2,6 +2,7 @@ import Node
 import Passwords
 import Schema
 import Security
+import SessionState
 import Tokens
 
 /// The roles in a node's copy of the catalog.
@@ -22,11 +23,7 @@ struct CatalogRoles: RoleSource, TokenRoles {
 
   func mayBeNamedByToken(_ name: String) -> Bool {
     let catalog = node.catalog.current
-    guard let role = catalog.roleObject(named: name), let grantee = catalog.roleObject(named: TokenSettings.grantee),
-      role.id != grantee.id, catalog.roles(of: grantee.id, by: .membership).contains(role.id)
-    else { return false }
-    // A member of a superuser's role can become that by SET ROLE.
-    return catalog.roles(of: role.id, by: .membership).allSatisfy { catalog.roleObject($0)?.role?.isSuperuser != true }
+    return catalog.roleObject(named: name).map { catalog.tokensMayName($0.id) } ?? false
   }
 
   /// Whether the role may see the HTTP pages.

@@ -46,16 +46,21 @@ final class HTTPGuard: Sendable {
       return .failure(
         Refusal(status: 421, text: "this node does not answer under that name; see its setting http_names"))
     }
+    let login = request.authorization.flatMap(Self.basicLogin)
     guard let gatekeeper else {
-      // As on the SQL port.
+      // As on the SQL port, a name needs no password, but has to be that of a role.
+      let user = login?.user ?? Gatekeeper.admin
+      if user != Gatekeeper.admin {
+        guard roles.role(named: user)?.canLogin == true else { return .failure(Self.unauthorized) }
+        guard roles.mayMonitor(user) else { return .failure(Self.forbidden) }
+      }
       let isLocal = IPAddress(request.address)?.isLoopback == true
       return .success(
-        Visitor(role: Gatekeeper.admin) { _ in
+        Visitor(role: user) { _ in
           isLocal ? nil : "a node without certificates serves SQL to its own machine only"
         })
     }
     guard let tls = request.tls else { return .failure(Refusal(status: 426, text: "this page is served over HTTPS")) }
-    let login = request.authorization.flatMap(Self.basicLogin)
     guard let user = login?.user ?? tls.certificate?.commonName else { return .failure(Self.unauthorized) }
     let attempt = LoginAttempt(user: user, database: nil, address: request.address, tls: tls)
     switch gatekeeper.verdict(on: attempt) {
@@ -70,9 +75,7 @@ final class HTTPGuard: Sendable {
       case .some: return .failure(Self.unauthorized)
       }
     }
-    guard roles.mayMonitor(user) else {
-      return .failure(Refusal(status: 403, text: "this page needs the role pg_monitor"))
-    }
+    guard roles.mayMonitor(user) else { return .failure(Self.forbidden) }
     return .success(
       Visitor(role: user) { database in
         gatekeeper.extends(attempt, to: database) ? nil : "the host rules keep this login from database \"\(database)\""
@@ -80,6 +83,7 @@ final class HTTPGuard: Sendable {
   }
 
   private static let unauthorized = Refusal(status: 401, text: "this page needs a login")
+  private static let forbidden = Refusal(status: 403, text: "this page needs the role pg_monitor")
 
   /// A web page of another site can give its own name this node's address, and then read what the browser gets from here.
   private func isOwn(_ header: String) -> Bool {

@@ -80,7 +80,10 @@ extension Definer {
 
   /// The bearers of tokens share their role. A password would outlast the token, and a stored setting would reach the others.
   private func requireNoBearer(of role: TableDescriptor) throws(SQLError) {
-    guard settings.hasToken, role.id == settings.role || role.id == settings.sessionRole else { return }
+    guard facts.hasTokenLimits(settings, catalog) else { return }
+    let isShared = catalog.bearersMayWriteCode(of: role.id, inDatabase: facts.record(ofDatabase: facts.database))
+    let isOwn = role.id == settings.role || role.id == settings.sessionRole
+    guard isOwn || isShared && !rights.isSuperuser && rights.isMember(of: role.id) else { return }
     throw .denied("permission denied to alter role \"\(role.name)\" with a token")
   }
 
@@ -208,7 +211,9 @@ extension Definer {
     if role == nil { try rights.requireOwnership(of: shown(holder)) }
     var stored = holder.role?.settings ?? holder.database?.settings ?? []
     let (id, key) = (role?.id ?? .everyone, setting.name.lowercased())
-    if role != nil || key != DatabaseDescriptor.jobsSetting && key != Dialect.setting { try rights.requireMaySet(key) }
+    if role != nil || key != DatabaseDescriptor.jobsSetting && key != Dialect.setting {
+      try facts.requireMaySet(key, settings, catalog)
+    }
     let place = stored.firstIndex { $0.role == id && $0.name.lowercased() == key }
     switch setting.change {
     case .value(let values):

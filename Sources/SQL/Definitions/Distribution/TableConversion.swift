@@ -89,7 +89,7 @@ package struct TableConversion: Sendable {
   }
 
   private func move(_ table: TableDescriptor) async throws(SQLError) {
-    let facts = SessionFacts(user: "", database: DatabaseDescriptor.ownName, processID: 0)
+    let facts = SessionFacts(ofNodeIn: DatabaseDescriptor.ownName)
     let alone = SchemaChanges(
       dataPlane: cluster, loop: loop, queryLoop: makeQueryLoop(), transaction: nil, isFinal: true,
       options: TransactionOptions(lockTimeoutMilliseconds: Self.lockTimeoutMilliseconds), limits: limits, deadline: nil,

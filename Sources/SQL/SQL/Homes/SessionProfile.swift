@@ -50,10 +50,12 @@ struct SessionProfile {
   /// The process id of the facts has only the session's node.
   static func login(decoding bytes: [UInt8]) throws(CodingError) -> (facts: SessionFacts, settings: Settings) {
     var reader = ByteReader(bytes)
+    // Only a client's statements go to a home. The limits of its token come with the settings.
+    let principal = Principal.client(try reader.readString())
+    let database = try reader.readString()
+    let processID = Int32(truncatingIfNeeded: try reader.readSigned()) << ProcessID.connectionBits
     var facts = SessionFacts(
-      user: try reader.readString(), database: try reader.readString(),
-      processID: Int32(truncatingIfNeeded: try reader.readSigned()) << ProcessID.connectionBits)
-    facts.loginRole = RoleID(try reader.readNarrow())
+      of: principal, role: RoleID(try reader.readNarrow()), database: database, processID: processID)
     facts.nodeStart = try reader.readVarint()
     return (facts, Settings(unusual: try values(decoding: try reader.readBytes())))
   }

@@ -13,7 +13,7 @@ package enum QueryParts {
     // The gateway of the query has checked the privileges, and counts the scans.
     let session = Executor.Session(
       dataPlane: dataPlane, settings: Settings(user: "", connectionsMax: 0),
-      facts: SessionFacts(user: "", database: "", processID: 0), registry: SessionRegistry(), virtualTables: .standard)
+      facts: SessionFacts(ofNodeIn: ""), registry: SessionRegistry(), virtualTables: .standard)
     dataPlane.acceptParts {
       [clock = runtime.clock, random = runtime.random, memory = runtime.memory] part, transaction in
       guard let origin = part.arguments.session else { return nil }

@@ -22,7 +22,7 @@ extension SQLSession {
       try await report(sink)
       return try settings.value(key)
     }
-    try rights(in: function).requireMaySet(key)
+    try facts.requireMaySet(key, settings, in: function, catalog)
     if key == "apus.read_time", let value, !value.isEmpty {
       _ = try SystemTime.parse(value, now: transaction?.startTime ?? statementTime, settings: settings.format)
     }

@@ -140,10 +140,7 @@ package actor SQLSession: Session, LoopActor {
 
   package func reportedSettings() -> [(name: String, value: String)] { settings.reported }
 
-  package func attach(_ client: SessionClient) {
-    if let claims = client.claims { settings.start(claims: claims) }
-    registry.attach(client, to: facts.processID)
-  }
+  package func attach(_ client: SessionClient) { registry.attach(client, to: facts.processID) }
 
   package nonisolated func cancel() { running.cancel(.userRequest) }
 

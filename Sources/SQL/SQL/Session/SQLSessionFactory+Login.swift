@@ -8,7 +8,8 @@ import Values
 /// What roles and databases say about a new session. The client has proved its name before.
 extension SQLSessionFactory {
   /// - Throws: 28000 for a role that may not log in, 42501 without `CONNECT`, 53300 at a connection limit.
-  func admit(_ facts: inout SessionFacts, trustsAnyName: Bool, _ dataPlane: any DataPlane) async throws(SQLError) {
+  func admit(_ facts: inout SessionFacts, as object: TableDescriptor, _ dataPlane: any DataPlane) async throws(SQLError)
+  {
     let catalog = dataPlane.catalog
     let database = facts.databaseObject(in: catalog)
     guard database.database?.allowsConnections != false else {
@@ -17,11 +18,7 @@ extension SQLSessionFactory {
     }
     facts.locale = database.database?.locale ?? DatabaseLocale()
     if catalog.clusterVersion >= ClusterVersion.dialects { facts.dialect = database.database?.dialect ?? .postgres15 }
-    guard let object = catalog.roleObject(named: facts.user), let role = object.role else {
-      if trustsAnyName { return }
-      throw SQLError("28000", "role \"\(facts.user)\" does not exist")
-    }
-    facts.loginRole = object.id
+    let role = object.role ?? RoleDescriptor()
     // The owners of many tables cannot log in.
     if facts.expiringTable != nil { return }
     guard role.canLogin || facts.servesBearers else {

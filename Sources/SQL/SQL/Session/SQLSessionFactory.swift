@@ -24,8 +24,6 @@ package struct SessionLimits: Sendable {
   package var databases: Set<String> = ["apus", "postgres", "yugabyte"]
   /// How many clients the node serves at a time; here only to be shown.
   package var connectionsMax = 100
-  /// Whether a name that is no role stands for the superuser, as in a cluster without security.
-  package var trustsAnyName = true
   /// Called for each statement that has changed a definition, a role or a privilege. The text has no passwords.
   package var audit: (@Sendable (_ user: String, _ database: String, _ tag: String, _ redactedText: String) -> Void)?
   /// The node's `log_min_duration_statement`, with which sessions begin.
@@ -81,29 +79,8 @@ package struct SQLSessionFactory: SessionFactory {
   /// As `SessionFacts.servesBearers` and `testsGivenRows`.
   package var servesBearers = false
   package var testsGivenRows = false
-  private var expiringTable: TableID?
-  private var author = StatementAuthor.client
-
-  /// For sessions without a client.
-  package func withStatements(of author: StatementAuthor) -> SQLSessionFactory {
-    var factory = self
-    factory.author = author
-    return factory
-  }
-
-  /// For jobs and expiry.
-  package func forUpkeep(expiring table: TableID?) -> SQLSessionFactory {
-    var factory = forKnownRoles()
-    factory.expiringTable = table
-    return factory
-  }
-
-  /// A name that is no role's gets no session, also in a cluster without security.
-  package func forKnownRoles() -> SQLSessionFactory {
-    var factory = self
-    factory.limits.trustsAnyName = false
-    return factory
-  }
+  /// As `SessionFacts.expiringTable`.
+  package var expiringTable: TableID?
 
   package init(
     dataPlane: any DataPlane, runtime: Runtime, scheduler: Scheduler, limits: SessionLimits = SessionLimits()
@@ -195,7 +172,8 @@ package struct SQLSessionFactory: SessionFactory {
   }
 
   package func makeSession(
-    user: String, database: String, settings: [(name: String, value: String)], processID: Int32, loop: any Loop
+    for principal: Principal, database: String, settings: [(name: String, value: String)], processID: Int32,
+    loop: any Loop
   ) async throws(SQLError) -> any Session {
     var dataPlane = dataPlane
     if !limits.databases.contains(database) {
@@ -205,15 +183,17 @@ package struct SQLSessionFactory: SessionFactory {
       }
       dataPlane = planes.plane(of: name, dataPlane)
     }
-    var facts = SessionFacts(
-      user: user, database: database, processID: processID, clusterDatabases: limits.databases.sorted(),
-      nodeStart: start)
+    guard let role = dataPlane.catalog.roleObject(named: principal.user) else {
+      throw SQLError("28000", "role \"\(principal.user)\" does not exist")
+    }
+    var facts = SessionFacts(of: principal, role: role.id, database: database, processID: processID)
+    facts.clusterDatabases = limits.databases.sorted()
+    facts.nodeStart = start
     (facts.isSubscriber, facts.isObserver) = (makesSubscribers, makesObservers)
     facts.servesBearers = servesBearers
     facts.testsGivenRows = testsGivenRows
     facts.expiringTable = expiringTable
-    facts.author = author
-    try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
+    try await admit(&facts, as: role, dataPlane)
     var given: [(name: String, value: String)] = []
     facts.isForReplication = settings.contains { $0.name == "replication" }
     guard !facts.isForReplication || facts.rights(of: facts.loginRole, in: dataPlane.catalog).replicates else {
@@ -228,7 +208,11 @@ package struct SQLSessionFactory: SessionFactory {
       // Only a superuser can become every owner. For any other role, code may lose rights but never gains any.
       facts.author = facts.rights(of: facts.loginRole, in: dataPlane.catalog).isSuperuser ? .apus : .job
     }
-    let initial = try self.settings(of: facts, given: given, limits: limits, in: dataPlane.catalog)
+    var initial = try self.settings(of: facts, given: given, limits: limits, in: dataPlane.catalog)
+    let isLeftByBearer =
+      principal.author != .client
+      && dataPlane.catalog.bearersMayWriteCode(of: role.id, inDatabase: facts.record(ofDatabase: database))
+    initial.start(under: isLeftByBearer ? .inherited : principal.token)
     // A session that tests rows lives on a query thread, and computes there.
     let admission = (testsGivenRows ? nil : scheduler).map {
       SessionAdmission(to: facts.record(ofDatabase: database), by: $0, on: loop)

@@ -115,9 +115,10 @@ package protocol SessionFactory: Sendable {
   /// - Parameters:
   ///   - settings: startup parameters besides `user` and `database`, names in lower case.
   ///   - loop: where the session's state lives: the connection's own loop.
-  /// - Throws: 3D000 for a database that does not exist, 53300, 57P03 while the node cannot serve yet.
+  /// - Throws: 28000 for a name that is no role, 3D000 for a database that does not exist, 53300, 57P03 while the node cannot serve yet.
   func makeSession(
-    user: String, database: String, settings: [(name: String, value: String)], processID: Int32, loop: any Loop
+    for principal: Principal, database: String, settings: [(name: String, value: String)], processID: Int32,
+    loop: any Loop
   ) async throws(SQLError) -> any Session
 }
 

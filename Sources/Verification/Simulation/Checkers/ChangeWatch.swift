@@ -118,7 +118,7 @@ final class ChangeWatch: Sendable {
   {
     let order = ChangeStream.Order(
       database: nil, selection: .tables(.all) { isWatched(schema: $0.schema) },
-      facts: SessionFacts(user: "apus", database: "apus", processID: 0))
+      facts: SessionFacts(ofNodeIn: "apus"))
     // No rule forbids a node that the catalog does not have. The rules of a seed may leave no other one for all tables.
     let stream = ChangeStream(order, from: StreamPosition(after: start), through: core.gateway, on: NodeID(0))
     var events: [StreamEvent] = []

@@ -40,7 +40,7 @@ extension NodeCore {
     }
     return try await SQLSessionFactory(dataPlane: gateway, runtime: runtime, scheduler: scheduler, limits: limits)
       .makeSession(
-        user: "client", database: database, settings: [(name: "statement_timeout", value: timeout)],
+        for: .client("apus"), database: database, settings: [(name: "statement_timeout", value: timeout)],
         processID: processID,
         loop: runtime.loops[0])
   }

@@ -92,7 +92,7 @@ SELECT 1
 SELECT current_database(), current_user, current_schema(), pg_is_in_recovery(), pg_backend_pid();
 ----
 current_database:name|current_user:name|current_schema:name|pg_is_in_recovery:boolean|pg_backend_pid:integer
-apus|tester|public|f|42
+apus|apus|public|f|42
 SELECT 1
 
 INSERT INTO pg_class VALUES (1);

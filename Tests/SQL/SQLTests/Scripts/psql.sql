@@ -55,7 +55,7 @@ WHERE c.relkind IN ('r','p','v','m','S','f','')
 ORDER BY 1,2;
 ----
 Schema:name|Name:name|Type:text|Owner:name
-public|t|table|tester
+public|t|table|apus
 SELECT 1
 
 # \dt
@@ -74,7 +74,7 @@ WHERE c.relkind IN ('r','p','')
 ORDER BY 1,2;
 ----
 Schema:name|Name:name|Type:text|Owner:name
-public|t|table|tester
+public|t|table|apus
 SELECT 1
 
 # \dt+ shop.*
@@ -94,8 +94,8 @@ WHERE c.relkind IN ('r','p','t','s','')
 ORDER BY 1,2;
 ----
 Schema:name|Name:name|Type:text|Owner:name|Persistence:text|Access method:name|Size:text|Description:text
-shop|customers|table|tester|permanent|heap|0 bytes|people
-shop|orders|table|tester|permanent|heap|0 bytes|∅
+shop|customers|table|apus|permanent|heap|0 bytes|people
+shop|orders|table|apus|permanent|heap|0 bytes|∅
 SELECT 2
 
 # \d t
@@ -456,9 +456,9 @@ FROM pg_catalog.pg_database d
 ORDER BY 1;
 ----
 Name:name|Owner:name|Encoding:name|Collate:text|Ctype:text|ICU Locale:text|Locale Provider:text|Access privileges:text
-apus|tester|UTF8|C|C.UTF-8|∅|libc|∅
-postgres|tester|UTF8|C|C.UTF-8|∅|libc|∅
-yugabyte|tester|UTF8|C|C.UTF-8|∅|libc|∅
+apus|apus|UTF8|C|C.UTF-8|∅|libc|∅
+postgres|apus|UTF8|C|C.UTF-8|∅|libc|∅
+yugabyte|apus|UTF8|C|C.UTF-8|∅|libc|∅
 SELECT 3
 
 # \dn
@@ -470,8 +470,8 @@ ORDER BY 1;
 ----
 Name:name|Owner:name
 public|pg_database_owner
-shop|tester
-sys|tester
+shop|apus
+sys|apus
 SELECT 3
 
 # \dn+
@@ -486,8 +486,8 @@ ORDER BY 1;
 Name:name|Owner:name|Access privileges:text|Description:text
 public|pg_database_owner|pg_database_owner=UC/pg_database_owner
 =U/pg_database_owner|standard public schema
-shop|tester|∅|∅
-sys|tester|∅|∅
+shop|apus|∅|∅
+sys|apus|∅|∅
 SELECT 3
 
 # \df
@@ -530,7 +530,7 @@ WHERE c.relkind IN ('i','I','')
 ORDER BY 1,2;
 ----
 Schema:name|Name:name|Type:text|Owner:name|Table:name
-public|t_pkey|index|tester|t
+public|t_pkey|index|apus|t
 SELECT 1
 
 # \di+ shop.*
@@ -553,11 +553,11 @@ WHERE c.relkind IN ('i','I','s','')
 ORDER BY 1,2;
 ----
 Schema:name|Name:name|Type:text|Owner:name|Table:name|Persistence:text|Access method:name|Size:text|Description:text
-shop|customers_email_key|index|tester|customers|permanent|btree|0 bytes|∅
-shop|customers_lower|index|tester|customers|permanent|btree|0 bytes|∅
-shop|customers_pkey|index|tester|customers|permanent|btree|0 bytes|∅
-shop|orders_cust_idx|index|tester|orders|permanent|btree|0 bytes|∅
-shop|orders_pkey|index|tester|orders|permanent|btree|0 bytes|∅
+shop|customers_email_key|index|apus|customers|permanent|btree|0 bytes|∅
+shop|customers_lower|index|apus|customers|permanent|btree|0 bytes|∅
+shop|customers_pkey|index|apus|customers|permanent|btree|0 bytes|∅
+shop|orders_cust_idx|index|apus|orders|permanent|btree|0 bytes|∅
+shop|orders_pkey|index|apus|orders|permanent|btree|0 bytes|∅
 SELECT 5
 
 # \dv shop.*
@@ -572,7 +572,7 @@ WHERE c.relkind IN ('v','s','')
 ORDER BY 1,2;
 ----
 Schema:name|Name:name|Type:text|Owner:name
-shop|v|view|tester
+shop|v|view|apus
 SELECT 1
 
 # \ds shop.*
@@ -587,9 +587,9 @@ WHERE c.relkind IN ('S','s','')
 ORDER BY 1,2;
 ----
 Schema:name|Name:name|Type:text|Owner:name
-shop|customers_id_seq|sequence|tester
-shop|orders_qty_seq|sequence|tester
-shop|sq|sequence|tester
+shop|customers_id_seq|sequence|apus
+shop|orders_qty_seq|sequence|apus
+shop|sq|sequence|apus
 SELECT 3
 
 # \du
@@ -607,7 +607,7 @@ WHERE r.rolname !~ '^pg_'
 ORDER BY 1;
 ----
 rolname:name|rolsuper:boolean|rolinherit:boolean|rolcreaterole:boolean|rolcreatedb:boolean|rolcanlogin:boolean|rolconnlimit:integer|rolvaliduntil:timestamp with time zone|memberof:name[]|rolreplication:boolean|rolbypassrls:boolean
-tester|t|t|t|t|t|-1|∅|{}|t|t
+apus|t|t|t|t|t|-1|∅|{}|t|t
 SELECT 1
 
 # \dT
@@ -755,7 +755,7 @@ FROM pg_catalog.pg_tablespace
 ORDER BY 1;
 ----
 Name:name|Owner:name|Location:text
-pg_default|tester|
+pg_default|apus|
 SELECT 1
 
 # \dD

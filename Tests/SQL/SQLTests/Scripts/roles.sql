@@ -1,16 +1,16 @@
-# A name that is no role stands for the superuser. What schema files and migrations say of roles works for it.
+# What schema files and migrations say of roles works for the built-in superuser.
 CREATE TABLE owned (id int PRIMARY KEY, body text);
 ----
 CREATE TABLE
 
-GRANT SELECT, INSERT ON owned TO tester; GRANT ALL ON ALL TABLES IN SCHEMA public TO PUBLIC; GRANT USAGE ON SCHEMA public TO CURRENT_USER; GRANT ALL ON DATABASE apus TO tester;
+GRANT SELECT, INSERT ON owned TO apus; GRANT ALL ON ALL TABLES IN SCHEMA public TO PUBLIC; GRANT USAGE ON SCHEMA public TO CURRENT_USER; GRANT ALL ON DATABASE apus TO apus;
 ----
 GRANT
 GRANT
 GRANT
 GRANT
 
-ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO tester;
+ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO apus;
 ----
 ALTER DEFAULT PRIVILEGES
 
@@ -18,7 +18,7 @@ GRANT SELECT ON owned TO somebody;
 ----
 ERROR: 42704: role "somebody" does not exist
 
-GRANT SELECT ON nothing TO tester;
+GRANT SELECT ON nothing TO apus;
 ----
 ERROR: 42P01: relation "nothing" does not exist
 POSITION: 17
@@ -43,11 +43,11 @@ DROP ROLE somebody;
 ----
 ERROR: 42704: role "somebody" does not exist
 
-DROP ROLE tester;
+DROP ROLE apus;
 ----
 ERROR: 55006: current user cannot be dropped
 
-SET ROLE tester; SET ROLE NONE; RESET ROLE; SHOW role; SET SESSION AUTHORIZATION DEFAULT; SET SESSION AUTHORIZATION tester;
+SET ROLE apus; SET ROLE NONE; RESET ROLE; SHOW role; SET SESSION AUTHORIZATION DEFAULT; SET SESSION AUTHORIZATION apus;
 ----
 SET
 SET
@@ -62,7 +62,7 @@ SET ROLE somebody;
 ----
 ERROR: 22023: role "somebody" does not exist
 
-ALTER ROLE tester SET search_path = public;
+ALTER ROLE apus SET search_path = public;
 ----
 ALTER ROLE
 

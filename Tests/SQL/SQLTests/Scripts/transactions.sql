@@ -791,7 +791,7 @@ SELECT 1
 SELECT pid, usename, datname, state, wait_event, query FROM pg_stat_activity;
 ----
 pid:integer|usename:name|datname:name|state:text|wait_event:text|query:text
-42|tester|apus|active|∅|SELECT pid, usename, datname, state, wait_event, query FROM pg_stat_activity;
+42|apus|apus|active|∅|SELECT pid, usename, datname, state, wait_event, query FROM pg_stat_activity;
 SELECT 1
 
 BEGIN; SELECT xact_start = now(), query_start >= xact_start FROM pg_stat_activity; COMMIT;

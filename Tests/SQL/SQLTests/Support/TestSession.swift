@@ -45,7 +45,7 @@ struct TestSession {
     loop = TestLoop()
     let factory = SQLSessionFactory(dataPlane: plane, clock: TestClock(), random: SeededSource(1), limits: limits)
     session = try await factory.makeSession(
-      user: "tester", database: "apus", settings: [], processID: processID, loop: loop)
+      for: .client("apus"), database: "apus", settings: [], processID: processID, loop: loop)
   }
 
   /// One of several sessions of a node.
@@ -53,7 +53,15 @@ struct TestSession {
     self.plane = plane
     loop = TestLoop()
     session = try await factory.makeSession(
-      user: "tester", database: "apus", settings: [], processID: processID, loop: loop)
+      for: .client("apus"), database: "apus", settings: [], processID: processID, loop: loop)
+  }
+
+  /// One more session of the same cluster.
+  func another(for principal: Principal) async throws -> TestSession {
+    let factory = SQLSessionFactory(dataPlane: plane, clock: TestClock(), random: SeededSource(1))
+    let session = try await factory.makeSession(
+      for: principal, database: "apus", settings: [], processID: 43, loop: loop)
+    return TestSession(plane: plane, loop: loop, session: session)
   }
 
   /// Runs a simple query and gives its transcript.
