@@ -13,13 +13,14 @@ extension Definer {
     if case .detachPartition(_, isConcurrent: true)? = given.first {
       try session.requireNoBlock("ALTER TABLE ... DETACH CONCURRENTLY")
     }
-    let table: TableDescriptor
+    let authorized: Authorized<TableDescriptor>
     do throws(SQLError) {
-      table = try alteredTable(relation, given)
+      authorized = try authorize(altering: try alteredTable(relation, given), by: given, isOnly: relation.isOnly)
     } catch {
       guard ifExists, error.state == .undefinedTable else { throw error.located(in: sourceText) }
       return try await skip("relation \"\(relation.name)\" does not exist")
     }
+    let table = authorized.value
     let alterations = table.partitioning == nil && table.partition == nil ? given : given.map(\.keyedByIndex)
     for alteration in alterations { try await requireFit(alteration, for: table, isOnly: relation.isOnly) }
     for alteration in alterations {
@@ -38,15 +39,17 @@ extension Definer {
       return
     }
     let followers = changes.catalog.followers(of: table).map(\.table)
-    try await alter(table, by: alterations, isOnly: relation.isOnly, changes)
+    try await alter(authorized, by: alterations, isOnly: relation.isOnly, changes)
     let regional = RegionalDefiner(definer: self)
     try await regional.settle(around: table.id, changes)
     for former in [table] + followers { try await regional.warnOfLostKey(of: former, in: changes.catalog) }
   }
 
   private func alter(
-    _ table: TableDescriptor, by alterations: [AlterationSyntax], isOnly: Bool, _ changes: SchemaChanges
+    _ authorized: Authorized<TableDescriptor>, by alterations: [AlterationSyntax], isOnly: Bool,
+    _ changes: SchemaChanges
   ) async throws(SQLError) {
+    let table = authorized.value
     let family = FamilyAlteration(of: table, isOnly: isOnly, by: self, changes)
     var conversions: [ColumnConversion] = []
     if alterations.contains(where: { $0.pass == .type }) {
@@ -231,7 +234,7 @@ extension Definer {
     case .alterConstraint(let name, let deferral, let isEnforced):
       try await alterConstraint(name, deferral, isEnforced: isEnforced, of: table, changes)
     case .changeOwner(let role): try await store(try await owned(table, by: role), by: "ALTER TABLE", in: changes)
-    case .tune(let column):
+    case .tune(let column, _):
       if let column, table.syntaxType == .table { _ = try catalog.shape(of: table).requirePosition(of: column) }
     case .setTablespace(let name):
       try await setTablespace(of: table, to: try tablespace(named: name), changes)

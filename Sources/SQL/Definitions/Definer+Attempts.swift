@@ -30,9 +30,10 @@ extension Definer {
       let version = seesPast ? 0 : catalog.version
       basis.version = version
       do throws(SQLError) {
-        do throws(SQLError) { try authorize(syntax) } catch { throw error.located(in: sourceText) }
+        let authorized: Authorized<StatementSyntax>
+        do throws(SQLError) { authorized = try authorize(syntax) } catch { throw error.located(in: sourceText) }
         try await awaitOwner(of: syntax)
-        return try await attempt(syntax)
+        return try await attempt(authorized.value)
       } catch {
         guard error.isStaleChange, basis.version != nil else { throw error }
       }

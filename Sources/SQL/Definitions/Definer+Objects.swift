@@ -159,7 +159,10 @@ extension Definer {
         try table.renameConstraint(rename.relation.name, to: rename.name)
       }
     }
-    guard let found = try await altered(rename.relation, ifExists: rename.ifExists) else { return }
+    guard let named = try await altered(rename.relation, ifExists: rename.ifExists) else { return }
+    let isCheck = rename.type == .constraint && named.checks.contains { $0.name == rename.part }
+    let recurses = !rename.relation.isOnly && (rename.type == .column || isCheck)
+    let found = try authorize(changing: named, withPartitions: recurses).value
     let leavesOutPartitions = rename.relation.isOnly && !catalog.partitions(below: found).isEmpty
     let family = FamilyAlteration(of: found, isOnly: rename.relation.isOnly, by: self, changes)
     switch rename.type {

@@ -201,7 +201,8 @@ package enum AlterationSyntax: Sendable {
   case changeOwner(RoleSyntax)
   case setTablespace(String)
   /// How PostgreSQL is to use its pages, and what its planner is to know: there is nothing like it here.
-  case tune(column: String?)
+  /// PostgreSQL passes some of these on to children and partitions.
+  case tune(column: String?, recurses: Bool = false)
   /// `SPLIT INTO …`, or `SPLIT AT VALUES`, with its rows.
   case split(ShardingSyntax.Split, rows: [[ExpressionSyntax]])
   case inherit(RelationSyntax)

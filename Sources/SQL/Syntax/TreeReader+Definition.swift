@@ -298,7 +298,8 @@ extension TreeReader {
     case "AT_SetLogged":
       return clauses.sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) }
         ?? .tune(column: nil)
-    case "AT_SetStatistics", "AT_SetStorage", "AT_SetCompression": return .tune(column: name.isEmpty ? nil : name)
+    case "AT_SetStatistics", "AT_SetStorage": return .tune(column: name.isEmpty ? nil : name, recurses: true)
+    case "AT_SetCompression": return .tune(column: name.isEmpty ? nil : name)
     case "AT_ClusterOn", "AT_DropCluster", "AT_DropOids", "AT_SetUnLogged": return .tune(column: nil)
     case "AT_SetAccessMethod":
       guard name == "heap" else { throw .unsupported("the access method \(name)") }

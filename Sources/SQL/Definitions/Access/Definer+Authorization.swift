@@ -6,15 +6,16 @@ import SessionState
 import Syntax
 import Values
 
-/// The privileges that a definition needs. What a statement names wrongly passes here, and fails when the statement runs.
+/// The privileges that follow from the text of a definition. What a statement names wrongly passes here, and fails when the statement runs.
+/// `Authorized` has the checks of the objects that a statement finds as it runs.
 extension Definer {
   /// - Throws: 42501, also for each kind of statement that is not listed.
-  func authorize(_ syntax: StatementSyntax) throws(SQLError) {
+  func requirePrivileges(for syntax: StatementSyntax) throws(SQLError) {
     if rights.isSuperuser { return }
     switch syntax {
     case .policy(let policy): try requireOwnership(of: policy.table)
     case .createAggregate(let create): try requireCreation(of: create.name)
-    case .createTable(let create): try authorize(create)
+    case .createTable(let create): try requirePrivileges(for: create)
     case .createTableAs(let create):
       try requireCreation(of: create.relation)
       try requireTablespace(create.tablespace)
@@ -41,8 +42,9 @@ extension Definer {
       if let table = try requireOwnership(of: create.relation) { try requireCreation(in: table.schema) }
       try requireTablespace(create.tablespace)
     case .alterTable(_, let relation, let alterations, _):
-      guard let table = try requireOwnership(of: relation) else { return }
-      for alteration in alterations { try authorize(alteration, of: table) }
+      // Only an owner may wait for the table.
+      try requireOwnership(of: relation)
+      for case .attachIndex(let index) in alterations { try requireOwnership(of: index) }
     case .alterEnumeration(let relation, _), .alterDomain(let relation, _): try requireOwnership(of: relation)
     case .refreshView(let relation, _, _), .reindex(.index(let relation)), .reindex(.table(let relation)):
       if let object = try named(relation), !rights.maintains(object) { try rights.requireOwnership(of: object) }
@@ -96,16 +98,18 @@ extension Definer {
     }
   }
 
-  private func authorize(_ create: CreateTableSyntax) throws(SQLError) {
+  private func requirePrivileges(for create: CreateTableSyntax) throws(SQLError) {
     try requireCreation(of: create.relation)
     try requireTablespace(create.tablespace)
     if let partition = create.partitionOf { try requireOwnership(of: partition.table) }
     for like in create.likes { if let source = try named(like.relation) { try rights.require(.select, on: source) } }
     for column in create.columns { try requireUsage(of: column.type) }
-    for constraint in create.constraints + create.columns.flatMap(\.constraints) { try authorize(constraint) }
+    for constraint in create.constraints + create.columns.flatMap(\.constraints) {
+      try requirePrivileges(for: constraint)
+    }
   }
 
-  private func authorize(_ alteration: AlterationSyntax, of table: TableDescriptor) throws(SQLError) {
+  func requirePrivileges(for alteration: AlterationSyntax, of table: TableDescriptor) throws(SQLError) {
     var constraints: [ConstraintSyntax] = []
     switch alteration {
     case .addConstraint(let constraint): constraints = [constraint]
@@ -114,7 +118,7 @@ extension Definer {
       constraints = column.constraints
     case .setType(_, let type, _, _): try requireUsage(of: type)
     case .setTablespace(let name): try requireTablespace(name)
-    case .attachPartition(let relation, _), .attachIndex(let relation): try requireOwnership(of: relation)
+    case .attachPartition(let relation, _): try requireOwnership(of: relation)
     case .skipForeignKeys where !table.foreignKeys.isEmpty || !catalog.referencing(table.id).isEmpty:
       try rights.requireSuperuser(to: "enable or disable the checks of foreign keys")
     default: break
@@ -124,11 +128,11 @@ extension Definer {
       case .unique, .primaryKey, .deferrablePrimaryKey, .exclusion: try requireCreation(in: table.schema)
       default: break
       }
-      try authorize(constraint)
+      try requirePrivileges(for: constraint)
     }
   }
 
-  private func authorize(_ constraint: ConstraintSyntax) throws(SQLError) {
+  private func requirePrivileges(for constraint: ConstraintSyntax) throws(SQLError) {
     if let name = constraint.tablespace { try requireTablespace(name) }
     guard case .foreignKey(let key) = constraint.kind, let table = try named(key.referenced) else { return }
     let shown = catalog.presented(table)

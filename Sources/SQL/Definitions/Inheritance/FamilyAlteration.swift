@@ -47,6 +47,12 @@ struct FamilyAlteration {
       try requireMaySet(notNull: isNotNull, for: column)
       try await alterAll(alteration)
     case .setDefault, .setExpression: try await alterAll(alteration)
+    case .tune(_, recurses: true):
+      // It changes nothing, so it needs no lock.
+      for table in isOnly ? [] : changes.catalog.descendants(of: id) {
+        _ = try definer.authorize(changing: table, withPartitions: false)
+      }
+      try await alter(id, alteration)
     case .dropExpression(let name, _):
       if isOnly, hasChildren {
         throw SQLError(.featureNotSupported, "ALTER TABLE / DROP EXPRESSION must be applied to child tables too")
@@ -91,11 +97,11 @@ struct FamilyAlteration {
 
   private func locked(_ tables: [TableDescriptor]) async throws(SQLError) -> [TableDescriptor] {
     var all: [TableDescriptor] = []
-    for table in tables {
-      if table.isTemporary, table.schema != definer.bindingContext().temporarySchema {
+    for found in tables {
+      if found.isTemporary, found.schema != definer.bindingContext().temporarySchema {
         throw SQLError(.featureNotSupported, "cannot alter temporary tables of other sessions")
       }
-      try definer.rights.requireOwnership(of: table)
+      let table = try definer.authorize(changing: found, withPartitions: false).value
       try await definer.requireNoPendingChecks(of: [table.id], for: "ALTER TABLE", changes)
       try await definer.protectOldViews(reading: table, changes)
       all.append(try await changes.lock(table.id))

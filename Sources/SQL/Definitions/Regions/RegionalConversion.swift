@@ -32,7 +32,8 @@ struct RegionalConversion {
     new.id = TableID(0)
     new.partitioning = nil
     switch target {
-    case .regions(let layout):
+    case .regions(let given):
+      let layout = try definer.authorize(given, of: table).value
       self.layout = layout
       try Self.requireConvertible(table, by: layout.rule)
       new.tablespace = definer.databaseTablespace

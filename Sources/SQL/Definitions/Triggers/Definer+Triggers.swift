@@ -26,6 +26,9 @@ extension Definer {
       try requireUpgradedCluster(for: "triggers")
       try rights.require(.trigger, on: table)
       let trigger = try TriggerBuilder(table: catalog.presentedInTableOrder(table), context: context).build(syntax)
+      for partition in trigger.isForEachRow ? catalog.partitions(below: table) : [] {
+        try rights.require(.trigger, on: partition)
+      }
       if table.partition != nil, !trigger.suitsPartition {
         throw .unsupported(
           "a statement trigger, constraint trigger or transition table of a partition",
