@@ -22,6 +22,7 @@ package final class RedisFront: Sendable {
     (self.node, self.services) = (node, services)
     dispatchers = node.runtime.loops.map { Dispatcher(services, on: $0) }
     services.peers.serve { [weak services] in await services?.answer($0) ?? [] }
+    services.peers.onGap { [weak services] in services?.channels.miss($0) }
   }
 
   package var counters: RedisCounters { services.counters }

@@ -42,7 +42,17 @@ extension Gateway {
   package func tell(_ messages: [ChannelMessage]) async {
     var writer = ByteWriter()
     writer.writeArray(messages) { $1.write(to: &$0) }
-    _ = await askOthers(.channelMessages, writer.bytes) { _ throws(CodingError) in }
+    let transport = router.transport
+    _ = await transport.fanout.send(
+      NodeService.channelMessages.rawValue, writer.bytes, on: Set(messages.map(\.topic)),
+      to: transport.peerStatus().keys.sorted())
+  }
+
+  /// - Parameter handler: has to end the listeners of those messages.
+  package func onMissedMessages(_ handler: @escaping @Sendable (MissedMessages) -> Void) {
+    router.transport.fanout.onGap(in: NodeService.channelMessages.rawValue) { gap in
+      handler(MissedMessages { gap.affects(ChannelMessage.topic(of: $0, in: $1), since: $2) })
+    }
   }
 
   package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool {

@@ -17,7 +17,8 @@ package final class Transport: @unchecked Sendable {
   private var acceptedCount: UInt64 = 0
   private var listener: (any Listener)?
   private var lastTickNanoseconds: UInt64 = 0
-  private var isStopped = false
+  private(set) var isStopped = false
+  private let fanoutState = Fanout.State()
 
   /// - Parameters:
   ///   - address: where others reach this node, if it is to tell them.
@@ -41,6 +42,8 @@ package final class Transport: @unchecked Sendable {
 
   package var identity: NodeIdentity { core.identity }
 
+  package var fanout: Fanout { Fanout(transport: self, state: fanoutState, loop: core.loop, clock: core.runtime.clock) }
+
   // MARK: Life
 
   /// Accepts connections and starts to look after them.
@@ -49,6 +52,10 @@ package final class Transport: @unchecked Sendable {
   @discardableResult
   package func start(listenOn address: Address) async throws -> Address {
     await onLoop { self.core.introduced = { [weak self] in self?.introduced($0, $1) } }
+    handle(Fanout.service, on: core.loop) { [weak self] _, bytes, _ in
+      try self?.fanout.take(report: bytes)
+      return []
+    }
     let listener = try await core.runtime.network.listen(on: address, loop: core.loop) { [self] in accept($0) }
     await onLoop {
       self.listener = listener

@@ -18,6 +18,13 @@ package struct ChannelMessage: Hashable, Sendable {
     self.processID = processID
   }
 
+  /// Its name among the messages that a node has missed.
+  package var topic: [UInt8] { Self.topic(of: channel, in: database) }
+
+  package static func topic(of channel: String, in database: String) -> [UInt8] {
+    Array(database.utf8) + [0] + channel.utf8
+  }
+
   package func write(to writer: inout ByteWriter) {
     for text in [database, channel, payload] { writer.write(text) }
     writer.writeVarint(UInt64(UInt32(bitPattern: processID)))
@@ -29,6 +36,14 @@ package struct ChannelMessage: Hashable, Sendable {
     payload = try reader.readString()
     processID = Int32(bitPattern: try reader.readNarrow())
   }
+}
+
+/// The messages of other nodes that have not reached this one.
+package struct MissedMessages: Sendable {
+  /// Whether one of them was sent on the channel since that time of the monotonic clock.
+  package let includes: @Sendable (_ channel: String, _ database: String, _ since: UInt64) -> Bool
+
+  package init(includes: @escaping @Sendable (String, String, UInt64) -> Bool) { self.includes = includes }
 }
 
 /// The place of a transaction's messages among those of others. Dropping it ends it.

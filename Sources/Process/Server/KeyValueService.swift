@@ -33,7 +33,10 @@ struct KeyValueService: Sendable {
     case .protocolViolations: ("apus_kv_protocol_violations_total", "Redis connections that broke the protocol.")
     case .blockedClients: ("apus_kv_blocked_clients", "Redis clients that wait for a key.")
     case .droppedSubscribers:
-      ("apus_kv_subscribers_dropped_total", "Subscribers that read too slowly, and were disconnected.")
+      (
+        "apus_kv_subscribers_dropped_total",
+        "Subscribers that read too slowly or missed a message, and were disconnected."
+      )
     case .commands: ("apus_kv_commands_total", "Commands from Redis clients.")
     case .batches: ("apus_kv_batches_total", "Batches of such commands that went to a tablet's leader.")
     case .transactions: ("apus_kv_transactions_total", "Transactions for commands that no batch could run.")

@@ -34,7 +34,7 @@ final class TestNode: Sendable {
 
   init(
     _ id: UInt32, runtime: Runtime, cluster: ClusterID = clusterID, incarnation: UInt64 = 1,
-    settings: TransportSettings = TransportSettings(),
+    settings: TransportSettings = TransportSettings(), clusterVersion: UInt32? = nil,
     verifyPeer: @escaping @Sendable (NodeIdentity) -> PeerVerdict = { _ in .accept }
   ) {
     self.id = NodeID(id)
@@ -43,7 +43,8 @@ final class TestNode: Sendable {
     let identity = NodeIdentity(cluster: cluster, node: NodeID(id), incarnation: incarnation)
     transport = Transport(
       identity: identity, runtime: runtime, loop: runtime.loops[0], clock: clock, settings: settings,
-      logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, verifyPeer: verifyPeer)
+      logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
+      versions: { NodeVersions(current: clusterVersion) }, verifyPeer: verifyPeer)
     register(on: runtime.loops[runtime.loops.count - 1])
   }
 
@@ -88,8 +89,13 @@ struct Cluster {
   let world: SimulatedWorld
   private(set) var nodes: [UInt32: TestNode] = [:]
   let loops: Int
+  let clusterVersion: UInt32?
 
-  init(_ count: UInt32, seed: UInt64 = 1, loops: Int = 1, settings: TransportSettings = TransportSettings()) {
+  init(
+    _ count: UInt32, seed: UInt64 = 1, loops: Int = 1, settings: TransportSettings = TransportSettings(),
+    clusterVersion: UInt32? = nil
+  ) {
+    self.clusterVersion = clusterVersion
     world = SimulatedWorld(seed: seed)
     self.loops = loops
     for id in 1...count { start(id, settings: settings) }
@@ -118,7 +124,8 @@ struct Cluster {
   ) -> TestNode {
     let runtime = world.makeRuntime(node: Int(id), loops: loops)
     let node = TestNode(
-      id, runtime: runtime, cluster: cluster, incarnation: incarnation, settings: settings, verifyPeer: verifyPeer)
+      id, runtime: runtime, cluster: cluster, incarnation: incarnation, settings: settings,
+      clusterVersion: clusterVersion, verifyPeer: verifyPeer)
     nodes[id] = node
     _ = world.run(on: runtime) { try? await node.transport.start(listenOn: Self.address(id)) }
     return node

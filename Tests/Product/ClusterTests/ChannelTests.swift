@@ -1,6 +1,7 @@
 import Foundation
 import LiveWorkloads
 import PostgresClient
+import RedisClient
 import Testing
 
 extension ClusterTests {
@@ -40,6 +41,42 @@ extension ClusterTests {
     }
     try Wait.until("the listener's connection ends") { (try? listener.execute("SELECT 1")) == nil }
     #expect(!listener.isUsable)
+  }
+
+  @Test("A node that has missed messages ends their listeners and subscribers, and no others")
+  func missedMessages() throws {
+    try RedisCluster.with { redis in
+      let cluster = redis.cluster
+      let listeners = try ["missed", "quiet"].map { channel in
+        let listener = try PostgresConnection(cluster.targets[2])
+        try listener.execute("LISTEN \(channel)")
+        return listener
+      }
+      let subscribers = try [["SUBSCRIBE", "missed"], ["PSUBSCRIBE", "miss*"], ["SUBSCRIBE", "quiet"]].map { words in
+        let subscriber = try redis.client(3)
+        _ = try subscriber.pipeline([words])
+        return subscriber
+      }
+      let publisher = try redis.client()
+      cluster.signal(3, SIGSTOP)
+      do {
+        defer { cluster.signal(3, SIGCONT) }
+        try Wait.until("node 1 gives the connection up", seconds: 60, pauseMilliseconds: 200) {
+          try Wire.http(cluster.httpPort(of: 1), "metrics").contains(/apus_peer_connected\{[^}]*"3"\} 0/)
+        }
+        try publisher.call("PUBLISH", "missed", "one")
+        try Wait.until("node 1 notifies", seconds: 60) { (try? redis.sql.execute("NOTIFY missed")) != nil }
+      }
+      try Wait.until("the listener's connection ends", seconds: 60) {
+        _ = try? listeners[0].execute("SELECT 1")
+        return !listeners[0].isUsable
+      }
+      for subscriber in subscribers.dropLast() {
+        try Wait.until("the subscriber's connection ends", seconds: 60) { (try? subscriber.call("PING")) == nil }
+      }
+      try Wait.until("the other listener is served", seconds: 60) { (try? listeners[1].execute("SELECT 1")) != nil }
+      try subscribers[2].call("PING")
+    }
   }
 
   @Test("transactions that wait for one row are heard in the order of their commits")

@@ -17,4 +17,6 @@ final class LocalClient: WaitingClient, Listener, @unchecked Sendable {
   func flush() {}
 
   func deliver(_ message: Publication, for topic: Channels.Topic) { hear(message.payload.text) }
+
+  func miss(_ topic: Channels.Topic, at time: UInt64) {}
 }

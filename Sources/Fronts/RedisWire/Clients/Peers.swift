@@ -54,6 +54,7 @@ package final class Peers: Sendable {
   var own: NodeID { transport.identity.node }
   /// The other nodes that are heard.
   var connected: [NodeID] { connections.keys.sorted() }
+  var statuses: [NodeID: PeerStatus] { transport.peerStatus() }
   /// When the connection to each of them began.
   var connections: [NodeID: UInt64] {
     transport.peerStatus().filter { $0.value.isConnected && $0.key != own }.mapValues(\.sinceNanoseconds)
@@ -62,12 +63,32 @@ package final class Peers: Sendable {
   /// Asks for a client, unless the cluster's version lacks the question.
   /// - Parameter nodes: nil for all other nodes.
   func ask(_ question: Question, only nodes: [NodeID]? = nil) async throws -> [Bytes] {
+    try requireVersion(for: question)
+    return await ask(question, of: nodes ?? connected).sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  func requireVersion(for question: Question) throws {
     try Databases.requireVersion(of: plane.catalog)
     guard plane.catalog.hasRedisVersion13 || question.encoded[0] <= Self.lastTagOfVersion12 else {
       throw CommandError.needsVersion13
     }
-    return await ask(question, of: nodes ?? connected).sorted { $0.key < $1.key }.map(\.value)
   }
+
+  /// As `ask`, for a question that carries messages. A node that does not get it ends the subscribers of their channels.
+  func send(_ question: Question, with messages: [Publication], to nodes: [NodeID]) async -> [NodeID: Bytes] {
+    let others = nodes.filter { $0 != own }
+    var answers: [NodeID: Bytes] = [:]
+    if others.count < nodes.count { answers[own] = await ownAnswer.withLock { $0 }(question) }
+    if others.isEmpty { return answers }
+    let topics = Set(messages.map(\.topic))
+    return await transport.fanout.send(Self.service, question.encoded, on: topics, to: others).merging(answers) { $1 }
+  }
+
+  func noteMissed(_ messages: [Publication], by nodes: [NodeID]) {
+    for node in nodes { transport.fanout.noteMissed(Self.service, on: Set(messages.map(\.topic)), by: node) }
+  }
+
+  func onGap(_ handler: @escaping Fanout.GapHandler) { transport.fanout.onGap(in: Self.service, handler) }
 
   /// Asks some nodes at the same time. This one may be among them.
   func ask(_ question: Question, of nodes: [NodeID]) async -> [NodeID: Bytes] {

@@ -1,10 +1,13 @@
 import Coding
 import Keys
 import Synchronization
+import Transport
 
 protocol Listener: AnyObject, Sendable {
   /// From any thread.
   func deliver(_ message: Publication, for topic: Channels.Topic)
+  /// The node has missed a message of the topic at that time. From any thread.
+  func miss(_ topic: Channels.Topic, at time: UInt64)
 }
 
 /// The subscribers of one node. A message goes at once to the nodes that may have a subscriber of it, and is kept nowhere.
@@ -92,8 +95,8 @@ final class Channels: Sendable {
   }
 
   /// The other nodes that may have a subscriber of a channel.
-  func nodes(hearing channel: Bytes, isShard: Bool) -> [NodeID] {
-    peerInterests.nodes(withOneOf: Interest.all(in: channel, isShard: isShard))
+  func nodes(hearing channel: Bytes, isShard: Bool, orAbsent: Bool = false) -> [NodeID] {
+    peerInterests.nodes(withOneOf: Interest.all(in: channel, isShard: isShard), orAbsent: orAbsent)
   }
 
   /// - Parameter payload: nil only counts.
@@ -101,17 +104,16 @@ final class Channels: Sendable {
   func send(_ payload: Bytes?, on channel: Bytes, isShard: Bool) async throws -> Int {
     guard channel.count <= RedisLimits.nameBytesMax else { throw CommandError.nameTooLong }
     let question = Peers.Question.publish(channel: channel, payload: payload, isShard: isShard)
-    let answers = try await peers.ask(question, only: nodes(hearing: channel, isShard: isShard))
+    try peers.requireVersion(for: question)
+    let messages = payload.map { [Publication(channel: channel, payload: $0, isShard: isShard)] } ?? []
+    let hearing = nodes(hearing: channel, isShard: isShard, orAbsent: payload != nil)
+    let answers = await peers.send(question, with: messages, to: hearing).values
     return answers.reduce(deliver(payload, on: channel, isShard: isShard)) { $0 + (Numbers.integer($1) ?? 0) }
   }
 
   /// To this node's subscribers.
   func deliver(_ payload: Bytes?, on channel: Bytes, isShard: Bool = false) -> Int {
-    let (plain, patterns) = state.withLock {
-      isShard ? ($0.shards[channel] ?? [:], [:]) : ($0.channels[channel] ?? [:], $0.patterns)
-    }
-    var audience = [(isShard ? Topic.shard(channel) : .channel(channel), plain)]
-    for (glob, subscribers) in patterns where glob.matches(channel) { audience.append((.pattern(glob), subscribers)) }
+    let audience = audience(of: channel, isShard: isShard)
     if let payload {
       let message = Publication(channel: channel, payload: payload, isShard: isShard)
       for (topic, subscribers) in audience {
@@ -119,6 +121,32 @@ final class Channels: Sendable {
       }
     }
     return audience.reduce(0) { $0 + $1.1.count }
+  }
+
+  /// Tells this node's subscribers what it has missed.
+  func miss(_ gap: MessageGap) {
+    var missed = gap.topics.compactMap { topic, time in
+      Publication.channel(ofTopic: topic).map { (audience(of: $0.name, isShard: $0.isShard), time) }
+    }
+    if let time = gap.anyTopic {
+      let all = state.withLock { state in
+        state.channels.map { (Topic.channel($0), $1) } + state.shards.map { (Topic.shard($0), $1) }
+          + state.patterns.map { (Topic.pattern($0), $1) }
+      }
+      missed.append((all, time))
+    }
+    for (audience, time) in missed {
+      for (topic, subscribers) in audience { for subscriber in subscribers.values { subscriber.miss(topic, at: time) } }
+    }
+  }
+
+  private func audience(of channel: Bytes, isShard: Bool) -> [(Topic, [ObjectIdentifier: any Listener])] {
+    let (plain, patterns) = state.withLock {
+      isShard ? ($0.shards[channel] ?? [:], [:]) : ($0.channels[channel] ?? [:], $0.patterns)
+    }
+    var audience = [(isShard ? Topic.shard(channel) : .channel(channel), plain)]
+    for (glob, subscribers) in patterns where glob.matches(channel) { audience.append((.pattern(glob), subscribers)) }
+    return audience
   }
 
   func ownCensus(ofShards: Bool) -> Census {
@@ -144,5 +172,14 @@ final class Channels: Sendable {
       return .bulks(census.channels.keys.filter { pattern?.matches($0) ?? true }.sorted(by: KeyRange.isLess))
     default: throw CommandError.subcommand(word, of: "pubsub")
     }
+  }
+}
+
+extension Publication {
+  /// Its name in a `MessageGap`.
+  var topic: Bytes { [isShard ? 1 : 0] + channel }
+
+  fileprivate static func channel(ofTopic topic: Bytes) -> (name: Bytes, isShard: Bool)? {
+    topic.first.map { (Bytes(topic.dropFirst()), $0 == 1) }
   }
 }

@@ -101,10 +101,10 @@ package final class MessageOrder: Sendable {
   func abandon(_ turn: Turn) { peers.loop.spawn { _ = await self.peers.ask(.close(turn), of: [turn.node]) } }
 
   /// With this one.
-  private func nodes(hearing messages: [Publication]) -> Set<NodeID> {
+  private func nodes(hearing messages: [Publication], orAbsent: Bool = false) -> Set<NodeID> {
     var nodes: Set<NodeID> = []
     for message in messages {
-      nodes.formUnion(channels.nodes(hearing: message.channel, isShard: message.isShard))
+      nodes.formUnion(channels.nodes(hearing: message.channel, isShard: message.isShard, orAbsent: orAbsent))
       if channels.deliver(nil, on: message.channel, isShard: message.isShard) > 0 { nodes.insert(peers.own) }
     }
     return nodes
@@ -130,18 +130,20 @@ package final class MessageOrder: Sendable {
       }
       return counts
     }
-    let hearing = nodes(hearing: messages)
+    let audience = nodes(hearing: messages, orAbsent: true)
+    let connections = peers.connections
+    let hearing = audience.filter { $0 == peers.own || connections[$0] != nil }
+    peers.noteMissed(messages, by: audience.subtracting(hearing).sorted())
     let asked = hearing.isEmpty ? [] : hearing.union(nodes(openingTurnsFor: tables)).sorted()
     var awaited: Set = [turn.node]
     var holders: Set<NodeID> = []
-    let connections = peers.connections
     var isOrdered = plane.catalog.nodes.keys.allSatisfy { $0 == peers.own || connections[$0] != nil }
     var rest = asked.isEmpty ? [] : messages[...]
     while !rest.isEmpty {
       var room = Self.questionBytesMax
       let part = rest.prefix { exchange(&room, with: room - $0.byteCount) > 0 }
       rest = rest.dropFirst(part.count)
-      let answers = await peers.ask(.hold(Array(part), turn), of: asked)
+      let answers = await peers.send(.hold(Array(part), turn), with: Array(part), to: asked)
       isOrdered = isOrdered && answers.count == asked.count
       for (node, answer) in answers {
         var reader = ByteReader(answer)

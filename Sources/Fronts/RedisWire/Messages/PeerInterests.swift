@@ -3,6 +3,7 @@ import Operations
 import Runtime
 import Schema
 import Synchronization
+import Transport
 
 /// What this node knows of the other nodes' interests. A node whose interests it does not know counts as interested in all.
 final class PeerInterests: Sendable {
@@ -33,11 +34,13 @@ final class PeerInterests: Sendable {
   }
 
   /// The connected nodes that may have one of some interests, in ascending order.
-  func nodes(withOneOf interests: [Interest]) -> [NodeID] {
-    let connections = peers.connections
+  /// - Parameter orAbsent: whether the nodes without a connection count, too.
+  func nodes(withOneOf interests: [Interest], orAbsent: Bool = false) -> [NodeID] {
+    let statuses = peers.statuses
     return state.withLock { state in
-      connections.keys.sorted().filter { node in
-        guard let known = state.known[node], known.connection == connections[node] else {
+      statuses.keys.sorted().filter { node in
+        guard let status = statuses[node], status.isConnected else { return orAbsent }
+        guard let known = state.known[node], known.connection == status.sinceNanoseconds else {
           follow(node, &state)
           return true
         }

@@ -10,7 +10,8 @@ final class Subscriber: Listener, @unchecked Sendable {
 
   private let socket: ClientSocket
   private let services: RedisServices
-  private var topics: Set<Channels.Topic> = []
+  /// With the times at which it has subscribed to them.
+  private var topics: [Channels.Topic: UInt64] = [:]
   private(set) var byteCount = 0
   /// It keeps messages in order. On a loop, work from its own thread overtakes that from other threads.
   private let inbox = Mutex<[(Publication, Channels.Topic)]>([])
@@ -47,7 +48,7 @@ final class Subscriber: Listener, @unchecked Sendable {
 
   /// From all of that kind where no name is given.
   func unsubscribe(from names: ArraySlice<Bytes>, of kind: Channels.Kind) throws {
-    let own = topics.filter { $0.kind == kind }.sorted { KeyRange.isLess($0.name, $1.name) }
+    let own = topics.keys.filter { $0.kind == kind }.sorted { KeyRange.isLess($0.name, $1.name) }
     let leaving = names.isEmpty ? own : try Self.topics(names, of: kind)
     if leaving.isEmpty { confirm("unsubscribe", kind, nil) }
     for topic in leaving {
@@ -56,7 +57,7 @@ final class Subscriber: Listener, @unchecked Sendable {
     }
   }
 
-  func leaveAll() { for topic in topics { set(topic, isSubscribed: false) } }
+  func leaveAll() { for topic in topics.keys { set(topic, isSubscribed: false) } }
 
   func deliver(_ message: Publication, for topic: Channels.Topic) {
     let isFirst = inbox.withLock { inbox in
@@ -69,9 +70,17 @@ final class Subscriber: Listener, @unchecked Sendable {
     }
   }
 
+  func miss(_ topic: Channels.Topic, at time: UInt64) {
+    socket.loop.execute { [self] in
+      guard let since = topics[topic], since <= time, !socket.isAborted else { return }
+      services.counters.add(.droppedSubscribers)
+      socket.abort()
+    }
+  }
+
   /// A subscriber that has too much unread is disconnected, since a publisher must not wait for it.
   private func write(_ message: Publication, for topic: Channels.Topic) {
-    guard topics.contains(topic), socket.isOpen, !socket.isAborted else { return }
+    guard topics[topic] != nil, socket.isOpen, !socket.isAborted else { return }
     guard mayRead(grant.database) else { return socket.abort() }
     if let database = message.database, !mayRead(database) { return }
     let start = [Bytes(text: topic.kind.rawValue + "message")] + (topic.kind == .pattern ? [topic.name] : [])
@@ -102,7 +111,8 @@ final class Subscriber: Listener, @unchecked Sendable {
   private static func cost(of topic: Channels.Topic) -> Int { topic.name.count + 4 * RedisLimits.overheadBytes }
 
   private func set(_ topic: Channels.Topic, isSubscribed: Bool) {
-    guard isSubscribed ? topics.insert(topic).inserted : topics.remove(topic) != nil else { return }
+    guard isSubscribed == (topics[topic] == nil) else { return }
+    topics[topic] = isSubscribed ? services.runtime.clock.monotonicNanoseconds() : nil
     byteCount += isSubscribed ? Self.cost(of: topic) : -Self.cost(of: topic)
     counts[topic.kind, default: 0] += isSubscribed ? 1 : -1
     services.channels.set(self, on: topic, isSubscribed: isSubscribed)
