@@ -68,7 +68,7 @@ extension Shell {
       if let data = open(name, holdsStatements: false) { runStatement(sql, of: data) }
       return
     }
-    let descriptor = Glibc.open(name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
+    let descriptor = Glibc.open(name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else {
       return fail("\(name): the file cannot be written: \(String(cString: strerror(errno)))")
     }

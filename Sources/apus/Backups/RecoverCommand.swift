@@ -36,6 +36,7 @@ struct RecoverCommand: AsyncParsableCommand {
     if let target, FileManager.default.fileExists(atPath: target) {
       throw ValidationError("\(target) exists; --into names a new directory")
     }
+    PrivateFiles.restrictNew()
     FileDescriptors.raiseLimit()
     let runtime = RealRuntime.make(loops: 1)
     do {

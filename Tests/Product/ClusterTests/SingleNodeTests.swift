@@ -34,7 +34,14 @@ extension ClusterTests {
     #expect(try files() == before)
     #expect(try FileManager.default.attributesOfItem(atPath: recovered)[.posixPermissions] as? Int == 0o700)
 
+    func open(in path: String) throws -> String {
+      try Program.run("/usr/bin/find", [path, "-perm", "/077", "!", "-name", "apus.*"]).text
+    }
+    #expect(try open(in: directory) + open(in: recovered) == "")
+    // Earlier releases left the directory open.
+    try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: directory)
     try cluster.start()
+    #expect(try open(in: directory) == "")
     #expect(try PostgresConnection(cluster.targets[0]).execute("TABLE kept").rows == [["1"]])
   }
 

@@ -12,7 +12,7 @@ struct PosixFile: ~Copyable {
   /// - Parameter flags: of `open(2)`; close-on-exec is added.
   init(opening path: String, flags: Int32) throws(FileError) {
     self.path = path
-    descriptor = try retrying("open", path) { open(path, flags | O_CLOEXEC, 0o644) }
+    descriptor = try retrying("open", path) { open(path, flags | O_CLOEXEC, 0o600) }
   }
 
   // The result of `close` is not looked at: what had to be durable was synced before, and after an error the descriptor

@@ -12,13 +12,13 @@ package struct PosixFileSystem: FileSystem {
 
   /// Makes the directory and those above it; fine if it is there already. Durable once the directory above is synced.
   package func createDirectory(_ path: String) throws(FileError) {
-    if mkdir(path, 0o755) == 0 { return }
+    if mkdir(path, 0o700) == 0 { return }
     let code = errno
     switch code {
     case EEXIST where isDirectory(path): return
     case ENOENT where parent(of: path) != path:
       try createDirectory(parent(of: path))
-      if mkdir(path, 0o755) != 0, errno != EEXIST { throw FileError(errno: errno, operation: "mkdir", path: path) }
+      if mkdir(path, 0o700) != 0, errno != EEXIST { throw FileError(errno: errno, operation: "mkdir", path: path) }
     default: throw FileError(errno: code, operation: "mkdir", path: path)
     }
   }

@@ -44,7 +44,7 @@ struct StoreDirectory {
   }
 
   func create() throws(StorageError) {
-    if unsafe mkdir(directory, 0o755) != 0 && errno != EEXIST { throw failure("mkdir", directory) }
+    if unsafe mkdir(directory, 0o700) != 0 && errno != EEXIST { throw failure("mkdir", directory) }
   }
 
   /// Makes the names of the received files durable, and the directory's own.
