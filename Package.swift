@@ -130,6 +130,10 @@ let libraries: [Target] = [
   .target(name: "CVectors", path: "Sources/Base/C/CVectors", cSettings: [.unsafeFlags(["-O3", "-fno-math-errno"])]),
   .target(
     name: "CMaps", path: "Sources/Base/C/CMaps", linkerSettings: [.linkedLibrary("geos_c"), .linkedLibrary("proj")]),
+  // Every allocation passes through it, so it is optimized in a debug build, too.
+  .target(
+    name: "CHeap", path: "Sources/Base/C/CHeap", cSettings: [.unsafeFlags(["-O2", "-fno-builtin", "-fno-plt"])],
+    linkerSettings: [allocator]),
   .target(name: "CTasks", path: "Sources/Base/C/CTasks"),
   .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
   .target(name: "CConsoleFiles", path: "Sources/Base/C/CConsoleFiles"),
@@ -144,11 +148,11 @@ let modules: [Target] = [
   module("Base/Coding"),
   module("Base/Encodings"),
   module("Base/Mutants"),
-  module("Base/Values", ["CCatalogData", "CICU", "Coding"]),
+  module("Base/Values", ["CCatalogData", "CHeap", "CICU", "Coding"]),
   module("Base/Keys", ["CXXHash", "Coding", "Values"]),
   module("Base/Batches", ["Coding", "Values"]),
   module("Base/Histograms", ["Coding"]),
-  module("Base/Runtime", ["CTasks", "Mutants", nio, nioPosix, logging, deque, heap]),
+  module("Base/Runtime", ["CHeap", "CTasks", "Mutants", nio, nioPosix, logging, deque, heap]),
   module("Base/Scheduling", ["Runtime", deque]),
   module("Base/Traces"),
   module("Base/Passwords", ["COpenSSL"]),
@@ -167,7 +171,8 @@ let modules: [Target] = [
   // KeyValue: replicated tablets, the map of them, and transactions across them.
   module("KeyValue/Raft", ["Coding", "Mutants", deque]),
   module(
-    "KeyValue/Storage", ["CRocksDB", "CRocksDBFiles", "CXXHash", "Coding", "Keys", "Mutants"], settings: strictMemory),
+    "KeyValue/Storage", ["CHeap", "CRocksDB", "CRocksDBFiles", "CXXHash", "Coding", "Keys", "Mutants"],
+    settings: strictMemory),
   module("KeyValue/WriteAheadLog", ["CISAL", "Coding", "Runtime", deque, logging]),
   module(
     "KeyValue/Transport",
@@ -405,7 +410,7 @@ let suites: [Target] = [
   suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
   suite("Base/TokensTests", ["Runtime", "Security", "TestSupport", "Tokens", "Values"]),
   suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
-  suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Functions", "TestSupport", "Values"]),
+  suite("Model/ExpressionsTests", ["Batches", "CHeap", "Coding", "Expressions", "Functions", "TestSupport", "Values"]),
   suite(
     "Model/SchemaTests",
     ["CatalogChanges", "Coding", "Expressions", "Keys", "Operations", "Schema", "TestSupport", "Values"]),

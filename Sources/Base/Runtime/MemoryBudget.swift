@@ -12,12 +12,27 @@ package final class MemoryBudget: Sendable {
   package let bytesMax: Int
   private let whole: MemoryBudget?
   private let taken = Atomic<Int>(0)
+  /// Only the budget of a real node has one.
+  private let watch = AtomicLazyReference<HeapWatch>()
 
   /// - Parameter whole: what is taken here is taken there as well.
   package init(of owner: String, bytesMax: Int, within whole: MemoryBudget? = nil) {
     self.owner = owner
     self.bytesMax = bytesMax
     self.whole = whole
+  }
+
+  /// Has this budget also bound what the process allocates for the clients of its node.
+  package func watchHeap() {
+    let own = watch.storeIfNil(HeapWatch(bytesMax: bytesMax))
+    startThread(named: "heap") { own.run() }
+  }
+
+  /// - Parameter disconnect: ends the client's connection. Any thread may call it.
+  /// - Returns: nil where the budget is not that of a real node, or within it.
+  package func openAccount(disconnect: @escaping @Sendable () -> Void = {}) -> HeapAccount? {
+    watch.load().map { HeapAccount(watchedBy: $0, disconnect: disconnect) }
+      ?? whole?.openAccount(disconnect: disconnect)
   }
 
   package static let unlimited = MemoryBudget(of: "the node", bytesMax: .max / 2)
@@ -30,7 +45,7 @@ package final class MemoryBudget: Sendable {
   /// - Returns: nil, or the budget that has no room for it; then nothing is taken.
   fileprivate func take(_ count: Int) -> MemoryBudget? {
     let total = taken.wrappingAdd(count, ordering: .relaxed).newValue
-    guard total <= bytesMax || !Rule.boundsMemory.holds else {
+    guard total <= bytesMax && watch.load()?.isShort != true || !Rule.boundsMemory.holds else {
       taken.wrappingSubtract(count, ordering: .relaxed)
       return self
     }

@@ -35,7 +35,9 @@ extension Datum {
     case .array(let array): array.heapSizeEstimate
     case .record(let record): 64 * record.fields.count + record.values.sizeEstimate
     case .range(let range): 80 + (range.lower?.value.heapSizeEstimate ?? 0) + (range.upper?.value.heapSizeEstimate ?? 0)
-    default: 0
+    case .null, .bool, .int2, .int4, .int8, .oid, .float4, .float8, .text, .uuid, .date, .time, .timestamp,
+      .timestampTZ, .interval:
+      0
     }
   }
 }

@@ -136,8 +136,11 @@ package final class RedisServer: Sendable {
     services.counters.add(.connections)
     let session = ClientSession(socket, ClientIdentity(id: id, socket, port), port, dispatcher)
     let timer = loop.schedule(after: Self.loginNanoseconds) { if clients.isStranger(id) { socket.abort() } }
+    let heap = services.runtime.memory.openAccount { [loop] in loop.execute { socket.abort() } }
     loop.spawn {
+      let charge = heap?.payer.chargeTask()
       await session.run()
+      charge?.keep()
       timer.cancel()
       clients.update(id, to: nil)
       self.state.settings.releaseID(processID)

@@ -12,7 +12,10 @@ extension TaskExecutor {
     unless isCheap: Bool = false, _ work: @escaping @Sendable () async throws(SQLError) -> T
   ) async throws(SQLError) -> T {
     if isCheap { return try await work() }
+    let payer = HeapAccount.Payer.current
     let task = Task(executorPreference: self) { () -> Result<T, SQLError> in
+      let charge = payer.chargeTask()
+      defer { charge.keep() }
       do throws(SQLError) {
         return .success(try await work())
       } catch {

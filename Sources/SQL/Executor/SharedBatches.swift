@@ -33,10 +33,13 @@ enum SharedBatches {
   ) async throws(SQLError) -> [Output] {
     let results = await withTaskGroup(of: (Int, Result<Output, SQLError>).self) { group in
       let count = min(threads.count, batches.count)
+      let payer = HeapAccount.Payer.current
       for number in 0..<count {
         let share = batches[number * batches.count / count..<(number + 1) * batches.count / count]
         group.addTask(executorPreference: threads[number]) {
-          (number, Result { () throws(SQLError) in try work(number, share) })
+          let charge = payer.chargeTask()
+          defer { charge.keep() }
+          return (number, Result { () throws(SQLError) in try work(number, share) })
         }
       }
       var results: [(Int, Result<Output, SQLError>)] = []

@@ -9,7 +9,7 @@ import Values
 @Suite("Extreme calls", .timeLimit(.minutes(10)))
 struct ExtremeCallTests {
   /// What one call may take; most take no time at all.
-  private static let longest = Duration.seconds(8)
+  static let longest = Duration.seconds(8)
 
   /// PostgreSQL has no other code for a wrong weight, and PostGIS none for what it cannot read.
   private static let uncoded = [
@@ -17,17 +17,21 @@ struct ExtremeCallTests {
     "Invalid hex", "Invalid character", "a matrix and a pattern",
   ]
 
-  @Test("Every function answers or refuses, soon, with a value of its type", arguments: Seed.numbers(1))
-  func functions(seed: UInt64) {
-    var values = ExtremeValues(seed: seed)
+  /// In the order of their ids.
+  static func functions(of kind: BuiltinFunction.Kind) -> [BuiltinFunction] {
     // Only the planner calls these, with a set of keys, a collation, the step of an aggregate, the id of a function, a query,
     // an error, the types of a key or the options of SQL/JSON.
     let planned: Set<UInt32> = [9042, 9146, 9147, 9148, 9153, 9165, 9181, 9191, 9192, 9193, 9194]
-    for function in FunctionCatalog.functions.filter({
-      $0.isImplemented && $0.kind == .function && !planned.contains($0.id.rawValue) && !$0.id.isOfSQLJSON
-    }).sorted(by: {
-      $0.id.rawValue < $1.id.rawValue
-    }) {
+    return FunctionCatalog.functions.filter {
+      ($0.isImplemented || FunctionCatalog.aggregate(AggregateID($0.id.rawValue)) != nil) && $0.kind == kind
+        && !planned.contains($0.id.rawValue) && !$0.id.isOfSQLJSON
+    }.sorted { $0.id.rawValue < $1.id.rawValue }
+  }
+
+  @Test("Every function answers or refuses, soon, with a value of its type", arguments: Seed.numbers(1))
+  func functions(seed: UInt64) {
+    var values = ExtremeValues(seed: seed)
+    for function in Self.functions(of: .function) {
       for _ in 0..<5 {
         let extra = function.variadicType == .any ? Int.random(in: 0...3, using: &values.random) : 0
         let kinds = function.argumentTypes + Array(repeating: function.argumentTypes.last ?? .text, count: extra)
@@ -68,7 +72,7 @@ struct ExtremeCallTests {
   }
 
   /// What this thread has used of a core, so that a busy machine is no failure.
-  private static var cpuTime: Duration {
+  static var cpuTime: Duration {
     var time = timespec()
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
     return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
@@ -87,7 +91,7 @@ struct ExtremeCallTests {
 
 extension TypeKind {
   /// What a pseudo-type is where its elements are of this type.
-  fileprivate func actual(_ element: TypeKind) -> TypeKind {
+  func actual(_ element: TypeKind) -> TypeKind {
     switch self {
     case .any, .anyElement, .anyCompatible, .anyNonArray, .anyCompatibleNonArray: element
     case .anyArray, .anyCompatibleArray: element.array ?? .textArray

@@ -66,6 +66,17 @@ private enum LargeValues {
   }
 }
 
+extension LocalCluster {
+  /// The most memory that the first node's process has had.
+  func peakMebibytes() throws -> Int {
+    let process = try #require(processID(of: 1))
+    let status = try String(contentsOfFile: "/proc/\(process)/status", encoding: .utf8)
+    let found = status.firstMatch(of: /VmHWM:\s*(\d+)/).flatMap { Int($0.1) }
+    let kibibytes = try #require(found)
+    return kibibytes >> 10
+  }
+}
+
 extension ClusterTests {
   @Test("Large values stay within the node's memory, also several at once, and give it back")
   func largeValues() throws {
@@ -82,15 +93,8 @@ extension ClusterTests {
       #expect(try connection.execute(LargeValues.query(expression, count: 100)).rows == [["t"]], "\(expression)")
     }
 
-    let process = try #require(cluster.processID(of: 1))
-    func peakMebibytes() throws -> Int {
-      let status = try String(contentsOfFile: "/proc/\(process)/status", encoding: .utf8)
-      let found = status.firstMatch(of: /VmHWM:\s*(\d+)/).flatMap { Int($0.1) }
-      let kibibytes = try #require(found)
-      return kibibytes >> 10
-    }
     // A container has four times `memory_mib`. The allocator keeps some freed pages besides.
-    let cap = try peakMebibytes() + 4 * memoryMebibytes + 16
+    let cap = try cluster.peakMebibytes() + 4 * memoryMebibytes + 16
     @Sendable func state(of expression: String) -> String? {
       do throws(PostgresError) {
         let query = LargeValues.query(expression, count: 500_000)
@@ -102,12 +106,12 @@ extension ClusterTests {
     }
     for expression in LargeValues.expressions {
       #expect(state(of: expression) == "53200", "\(expression)")
-      let peak = try peakMebibytes()
+      let peak = try cluster.peakMebibytes()
       try #require(peak <= cap, "\(expression)")
     }
     let states = try onThreads(LargeValues.expressions) { state(of: $0) }
     #expect(states.allSatisfy { $0 == "53200" }, "\(states)")
-    #expect(try peakMebibytes() <= cap)
+    #expect(try cluster.peakMebibytes() <= cap)
 
     // Each of these needs much of the memory, and a small multiple of its size.
     for (query, answer) in [

@@ -50,7 +50,7 @@ package enum RealRuntime {
   ///   - stoodStill: told of event loops that stood still for long; threads for queries may be busy.
   package static func make(
     loops: Int, queries: Int = 0, disturbance: Disturbance = .fromEnvironment(),
-    memory: MemoryBudget = .unlimited,
+    memory: MemoryBudget? = nil,
     stoodStill: (@Sendable (Standstill) -> Void)? = nil
   ) -> Runtime {
     precondition(loops > 0, "a runtime needs a loop")
@@ -74,7 +74,8 @@ package enum RealRuntime {
         // Fails only for a group that is shut down already or not this process's own.
         try? await group.shutdownGracefully()
       })
-    runtime.memory = memory
+    runtime.memory = memory ?? .unlimited
+    memory?.watchHeap()
     return runtime
   }
 }

@@ -103,7 +103,7 @@ private func check(_ result: Int32) {
 }
 
 /// Starts a detached thread.
-private func startThread(named name: String, _ body: @escaping @Sendable () -> Void) {
+func startThread(named name: String, _ body: @escaping @Sendable () -> Void) {
   final class Start: Sendable {
     let name: String
     let body: @Sendable () -> Void

@@ -15,8 +15,7 @@ extension JSONB.Part: CustomStringConvertible {
 
   package func write(into bytes: inout [UInt8]) { withView { $0.write(into: &bytes) } }
 
-  /// For functions that read all of a value, and take `json` too.
-  package var tree: JSONValue {
+  fileprivate var tree: JSONValue {
     switch kind {
     case .null: .null
     case .boolean: .bool(boolean == true)
@@ -25,6 +24,16 @@ extension JSONB.Part: CustomStringConvertible {
     case .array: .array(values.map(\.tree))
     case .object: .object(zip(names, values).map { JSONValue.Member(name: $0.string ?? "", value: $1.tree) })
     }
+  }
+}
+
+extension JSONB {
+  /// For functions that read all of a value, and take `json` too.
+  /// - Throws: 53200.
+  package func tree() throws(SQLError) -> JSONValue {
+    var claim = try MemoryClaim(byteCount * MemoryLayout<JSONValue>.stride)
+    defer { claim.end() }
+    return root.tree
   }
 }
 

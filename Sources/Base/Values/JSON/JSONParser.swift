@@ -4,6 +4,9 @@ struct JSONParser {
   private let depthMax: Int
   private let typeName: String
   private var position = 0
+  /// Covers the tree that the parser builds.
+  private var claim = MemoryClaim()
+  private var treeBytes = 0
 
   init(_ bytes: [UInt8], depthMax: Int, typeName: String) {
     self.bytes = bytes
@@ -153,6 +156,7 @@ struct JSONParser {
     var members: [JSONValue.Member] = []
     if closes(with: UInt8(ascii: "}")) { return members }
     while true {
+      try coverPart(bytes: MemoryLayout<JSONValue.Member>.stride, isFirst: members.isEmpty)
       try expectName(isFirst: members.isEmpty)
       let name = try parseString()
       try expectColon()
@@ -166,9 +170,16 @@ struct JSONParser {
     var elements: [JSONValue] = []
     if closes(with: UInt8(ascii: "]")) { return elements }
     while true {
+      try coverPart(bytes: MemoryLayout<JSONValue>.stride, isFirst: elements.isEmpty)
       elements.append(try parseValue(depth: depth))
       if try !continues(until: UInt8(ascii: "]"), named: "]") { return elements }
     }
+  }
+
+  /// A list has a header, and both of its buffers while it grows. The strings are no longer than the text that has been read.
+  private mutating func coverPart(bytes: Int, isFirst: Bool) throws(SQLError) {
+    treeBytes += 3 * bytes + (isFirst ? 32 : 0)
+    try claim.cover(treeBytes + position)
   }
 
   private mutating func checkValue(depth: Int) throws(SQLError) {

@@ -12,10 +12,15 @@ extension TypeKind {
       switch self {
       case .bytea, .snapshot, .txidSnapshot: return 8
       case .hstore, .tsvector, .bit, .varbit: return 32
-      case .tsquery, .ltree, .lquery, .ltxtquery, .jsonpath: return 96
-      default: return 0
+      case .geometry, .geography: return 16
+      // These have a fixed or a bounded size.
+      case .inet, .cidr, .macaddr, .macaddr8, .timeTZ, .vector, .halfvec: return 0
+      // Any extension can add such a type, so one that is not named gets the largest factor.
+      default: return 96
       }
-    default: return 0
+    case .boolean, .int2, .int4, .int8, .float4, .float8, .numeric, .uuid, .date, .time, .timestamp, .timestampTZ,
+      .interval, .oid, .array, .range, .record, .none:
+      return 0
     }
   }
 
@@ -29,11 +34,11 @@ extension TypeKind {
     case .bytes:
       switch self {
       case .bytea: return 4
-      case .bit, .varbit, .vector, .halfvec, .geometry, .geography: return 16
-      case .hstore: return 32
+      case .bit, .varbit, .vector, .halfvec: return 16
+      case .hstore, .geometry, .geography: return 32
       default: return 96
       }
-    default: return 8
+    case .boolean, .int2, .int4, .int8, .float4, .float8, .numeric, .uuid, .oid, .range, .record, .none: return 8
     }
   }
 }

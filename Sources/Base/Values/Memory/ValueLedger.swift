@@ -1,3 +1,4 @@
+import CHeap
 import Synchronization
 
 /// The budget that pays for large values.
@@ -19,6 +20,7 @@ package final class ValueLedger: Sendable {
 
   /// Smaller values are not counted one by one. The operators that keep many of them count those.
   package static var largeBytes: Int { 256 << 10 }
+  private static var checkedBytes: Int { 1 << 10 }
   private static var bytesBetweenSweeps: Int { 4 << 20 }
 
   /// Only its identity and its lifetime are read of the storage.
@@ -93,6 +95,8 @@ package final class ValueLedger: Sendable {
   /// - Throws: 53200.
   package func count(_ value: Datum) throws(SQLError) {
     let bytes = value.heapSizeEstimate
+    // An operator checks for a cancel only between batches, and a batch of such values can be large.
+    if bytes >= Self.checkedBytes, apus_heap_must_stop() { throw .largestClient }
     guard bytes >= Self.largeBytes else { return }
     try count(value.storage, bytes: bytes)
   }
@@ -124,6 +128,16 @@ package final class ValueLedger: Sendable {
   }
 }
 
+extension SQLError {
+  /// For the statement or the connection that the node stops when its clients have allocated too much.
+  package static var largestClient: SQLError {
+    SQLError(
+      .outOfMemory, "out of memory",
+      detail: "The clients of the node have more than memory_mib together, and this one is among the largest.",
+      hint: "Work on less data at a time, try again when others are done, or raise memory_mib.")
+  }
+}
+
 extension Datum {
   /// The object that has the value's bytes or parts. The standard library names it only through underscored members.
   fileprivate var storage: AnyObject? {
@@ -135,7 +149,10 @@ extension Datum {
     case .jsonb(let document): return document.bytes._owner
     case .array(let array): return array.elements._owner
     case .record(let record): return record.values._owner
-    default: return nil
+    // A range is as large as its bounds, which were counted when they were made.
+    case .null, .bool, .int2, .int4, .int8, .oid, .float4, .float8, .numeric, .uuid, .date, .time, .timestamp,
+      .timestampTZ, .interval, .range:
+      return nil
     }
   }
 }

@@ -168,8 +168,14 @@ package struct CachedScan {
     }
   }
 
-  /// Reads the first rows of a range into a segment, and offers that to the cache.
   private func read(_ range: KeyRange, _ positions: [Int], rowsMin: Int) throws(MVCCError)
+    -> (segment: ColumnSegment, upper: [UInt8], isKept: Bool)
+  {
+    try uncharged { () throws(MVCCError) in try fill(range, positions, rowsMin: rowsMin) }
+  }
+
+  /// Reads the first rows of a range into a segment, and offers that to the cache.
+  private func fill(_ range: KeyRange, _ positions: [Int], rowsMin: Int) throws(MVCCError)
     -> (segment: ColumnSegment, upper: [UInt8], isKept: Bool)
   {
     let (settings, watch) = (cache.settings, cache.watch(range))

@@ -97,7 +97,7 @@ struct CacheStripe: Sendable {
   private mutating func add(
     _ key: CacheTable.Key, _ bytes: Span<UInt8>, _ time: HybridTime, _ writeID: UInt32, _ value: Span<UInt8>
   ) {
-    young.add(key, bytes, time, writeID, value, capacityMax: halfBytes)
+    uncharged { young.add(key, bytes, time, writeID, value, capacityMax: halfBytes) }
     if young.byteCount > halfBytes { (old, young) = (young, CacheTable()) }
   }
 }

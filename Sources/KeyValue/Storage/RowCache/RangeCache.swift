@@ -123,8 +123,12 @@ extension Store {
   /// Says that a short scan has met many old versions. Every fourth such range is read again, and cached: ranges that are read
   /// often soon are, and the others cost little.
   package func offerToCache(lower: [UInt8], upper: [UInt8]) throws(StorageError) {
-    let (part, cache) = (rows, rows.cache.ranges)
-    guard part.offerCount.add(1, ordering: .relaxed).newValue.isMultiple(of: 4) else { return }
+    guard rows.offerCount.add(1, ordering: .relaxed).newValue.isMultiple(of: 4) else { return }
+    try uncharged { () throws(StorageError) in try fill(rows.cache.ranges, lower: lower, upper: upper) }
+  }
+
+  private func fill(_ cache: RangeCache, lower: [UInt8], upper: [UInt8]) throws(StorageError) {
+    let part = rows
     let writeCount = part.writeCount.load(ordering: .sequentiallyConsistent)
     var cursor = try cursor(.regular, lower: lower, upper: upper, pointPrefix: nil)
     var versions: [SortedMap.Entry] = []

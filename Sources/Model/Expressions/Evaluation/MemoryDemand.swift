@@ -69,7 +69,10 @@ struct MemoryDemand: Sendable {
     // The size of an array or a multirange has its parts in it already.
     case _ where type == .anyArray || type == .anyCompatibleArray: return named ?? (buildsValue ? 2 : 0)
     case .array: return named ?? (buildsValue ? 8 : 2)
-    default: return type == .anyMultirange || type.rangeOfParts != nil ? 3 : 0
+    case .record, .none: return type == .anyMultirange || type.rangeOfParts != nil ? 3 : 0
+    case .boolean, .int2, .int4, .int8, .float4, .float8, .numeric, .uuid, .date, .time, .timestamp, .timestampTZ,
+      .interval, .oid, .range:
+      return 0
     }
   }
 

@@ -156,7 +156,7 @@ extension Datum {
 
   /// All of a `json` or `jsonb`.
   func jsonTree() throws(SQLError) -> JSONValue {
-    if case .jsonb(let document) = self { document.root.tree } else { try JSONValue.parse(try jsonText()) }
+    if case .jsonb(let document) = self { try document.tree() } else { try JSONValue.parse(try jsonText()) }
   }
 }
 

@@ -17,7 +17,7 @@ extension JSONPathRun {
     }
     guard let step = steps.first else {
       guard found.count < Self.itemsMax else { throw SQLError(.programLimitExceeded, "jsonpath yields too many items") }
-      try claim.cover(growing: found.count * MemoryLayout<Item>.stride)
+      try cover(itemCount: found.count)
       return found.append(item)
     }
     try context.checkCancellation()
@@ -70,7 +70,9 @@ extension JSONPathRun {
     case .descendants(let from, let to):
       var behind = scope
       behind.isLenient = true
-      for result in descendants(of: item, from: from, to: to) { try follow(rest, from: result, behind, into: &found) }
+      try forEachDescendant(of: item, from: from, to: to) { result throws(SQLError) in
+        try follow(rest, from: result, behind, into: &found)
+      }
     case .filter(let condition):
       var inner = scope
       inner.current = item
@@ -106,14 +108,21 @@ extension JSONPathRun {
   }
 
   /// In the order of the document. `last` alone means the scalars.
-  private func descendants(of item: Item, from: Int, to: Int) -> [Item] {
-    var (found, pending): ([Item], [(item: Item, level: Int)]) = ([], [(item, 0)])
-    while let (item, level) = pending.popLast() {
-      let children = (item.array ?? item.object).map { Array($0.values) }
-      if level >= from || from == .max && to == .max && level > 0 && children == nil { found.append(item) }
-      if level < to { pending += (children ?? []).reversed().map { (Item.json($0), level + 1) } }
+  private func forEachDescendant(of top: Item, from: Int, to: Int, _ take: (Item) throws(SQLError) -> Void)
+    throws(SQLError)
+  {
+    var open: [JSONB.Part.Entries] = []
+    var next: Item? = top
+    while let item = next.take() {
+      let children = (item.array ?? item.object)?.values
+      let level = open.count
+      if level >= from || from == .max && to == .max && level > 0 && children == nil { try take(item) }
+      if level < to, let children { open.append(children) }
+      while next == nil, !open.isEmpty {
+        next = open[open.count - 1].next().map(Item.json)
+        if next == nil { open.removeLast() }
+      }
     }
-    return found
   }
 
   private func call(_ method: JSONPath.Method, on item: Item) throws(SQLError) -> [Item] {
@@ -125,6 +134,7 @@ extension JSONPathRun {
       guard let object = item.object else { throw misapplied("2203C", "an object") }
       let id = Numeric(objectCount)
       objectCount += 1
+      try cover(itemCount: object.count)
       return try zip(object.names, object.values).map { name, value throws(SQLError) in
         var builder = JSONB.Builder()
         builder.beginObject()

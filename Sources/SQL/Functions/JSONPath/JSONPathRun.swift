@@ -52,7 +52,7 @@ final class JSONPathRun {
   /// The objects that `.keyvalue()` has taken apart.
   var objectCount: Int64 = 0
   /// Covers the longest sequence of items.
-  var claim = MemoryClaim()
+  private var claim = MemoryClaim()
 
   /// - Parameter arguments: the document and the path; of a function also the variables and whether it is silent.
   convenience init(_ arguments: [Datum], usesZone: Bool, _ context: EvaluationContext) throws(SQLError) {
@@ -150,8 +150,12 @@ final class JSONPathRun {
     var found: [Item] = []
     try evaluate(node, scope, into: &found)
     guard unwraps, !isStrict, found.contains(where: { $0.array != nil }) else { return found }
+    try cover(itemCount: found.reduce(found.count) { $0 + ($1.array?.count ?? 1) })
     return found.flatMap { $0.array?.values.map(Item.json) ?? [$0] }
   }
+
+  /// An item that a step has computed has a small value of its own.
+  func cover(itemCount: Int) throws(SQLError) { try claim.cover(itemCount * (3 * MemoryLayout<Item>.stride + 48)) }
 
   private func compute(_ operation: JSONPath.Operation, _ left: [Item], _ right: [Item]) throws(SQLError) -> Numeric {
     func single(_ items: [Item], _ side: String) throws(SQLError) -> Numeric {

@@ -159,7 +159,7 @@ private func headline(_ analyzer: Analyzer, _ arguments: [Datum]) throws(SQLErro
   func marked(_ text: String) throws(SQLError) -> String { try Headline(of: text, query, options, by: analyzer).text() }
   switch arguments[0] {
   case .json(let text): return .json(compactJSON(try JSONValue.parse(text).mappingStrings(marked)))
-  case .jsonb(let document): return .jsonb(try JSONB(try document.root.tree.mappingStrings(marked)))
+  case .jsonb(let document): return .jsonb(try JSONB(try document.tree().mappingStrings(marked)))
   default: return .text(try marked(try arguments[0].string()))
   }
 }

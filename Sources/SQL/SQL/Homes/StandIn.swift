@@ -4,6 +4,7 @@ import Keys
 import MVCC
 import Operations
 import Plan
+import Runtime
 import Schema
 import SessionState
 import Syntax
@@ -18,6 +19,7 @@ final class StandIn {
   private var statements = RecentValues<HashedKey, CachedStatement>(weightMax: 256)
   private var ownSettings: (bytes: [UInt8], values: [String: String]) = ([], [:])
   private var facts: [Datum] = []
+  private var heap: HeapAccount?
   /// Whether the running statement is all of its transaction.
   private(set) var isAlone = false
 
@@ -30,6 +32,16 @@ final class StandIn {
   /// - Parameter data: the borrowed transaction, as the session's database sees it.
   /// - Returns: nil to decline. The session must not be used again then, as its plans may hold what it has declined for.
   func run(
+    _ sent: SentStatement, in borrowed: any BorrowedTransaction, as data: any Transaction,
+    by session: isolated SQLSession
+  ) async -> HomeReply? {
+    if heap == nil { heap = session.openHeapAccount() }
+    let statement = HeapAccount.Statement(of: heap)
+    let reply = await answer(sent, in: borrowed, as: data, by: session)
+    return statement.end() ? nil : reply
+  }
+
+  private func answer(
     _ sent: SentStatement, in borrowed: any BorrowedTransaction, as data: any Transaction,
     by session: isolated SQLSession
   ) async -> HomeReply? {

@@ -21,6 +21,8 @@ final class RequestRun: @unchecked Sendable {
   private var task: StatementTask?
   /// Only the first request of each statement waits for admission.
   private var isAdmitted = false
+  /// It pays for all that the session's requests allocate. The first request opens it.
+  private(set) var heap: HeapAccount?
 
   /// The portal whose statement runs.
   var portal: Portal? { call?.portal }
@@ -28,6 +30,12 @@ final class RequestRun: @unchecked Sendable {
   /// - Returns: nil where the requester's `resume` gets the end.
   func begin(_ request: SessionRequest, for requester: Requester, in session: isolated SQLSession) -> SessionReply? {
     precondition(pending == nil && call == nil, "a request begins before the last one has ended")
+    if heap == nil { heap = session.openHeapAccount() }
+    return heap.charging { admit(request, requester, session) }
+  }
+
+  private func admit(_ request: SessionRequest, _ requester: Requester, _ session: isolated SQLSession) -> SessionReply?
+  {
     if !isAdmitted, requester.needsAdmission, request.beginsStatement {
       guard session.isAdmittedNow else {
         awaitAdmission(of: request, requester, session)
@@ -197,7 +205,8 @@ final class RequestRun: @unchecked Sendable {
     }
     do throws(SQLError) {
       try task.end(with: failure, in: session)
-      if let reply = try proceed(request, requester, after: nil, session) { requester.resume(.success(reply)) }
+      let reply = try heap.charging { () throws(SQLError) in try proceed(request, requester, after: nil, session) }
+      if let reply { requester.resume(.success(reply)) }
     } catch {
       fail(request, requester, with: error, session)
     }

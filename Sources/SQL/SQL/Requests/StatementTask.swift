@@ -50,12 +50,14 @@ extension SQLSession {
   > {
     Task.immediate(executorPreference: loop) {
       Task.reserveFrames()
+      let statement = HeapAccount.Statement(of: self.requests.heap)
       // Within a task, binding a value allocates nothing.
-      let failure = await AdmissionPass.$current.withValue(pass) { () -> SQLError? in
+      var failure = await AdmissionPass.$current.withValue(pass) { () -> SQLError? in
         do throws(SQLError) { try await wait.finish() } catch { return await self.failure(after: error) }
         return nil
       }
-      self.afterTask { ending($0, failure) }
+      if statement.end(), failure?.state == .queryCanceled { failure = .largestClient }
+      self.afterTask { [failure] in ending($0, failure) }
     }
   }
 

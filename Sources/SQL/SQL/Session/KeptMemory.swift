@@ -1,4 +1,5 @@
 import Runtime
+import SessionState
 import Values
 
 // What a client keeps in its session from one statement to the next counts as memory of the session and of the node: it could make
@@ -68,6 +69,13 @@ extension SQLSession {
   func requireRoom(for what: String, _ bytes: Int) throws(SQLError) {
     let total = keptBytes + bytes
     guard total <= Self.uncountedBytes || keptMemory.holds(total) else { throw .tooMuchMemory(what, keptMemory) }
+  }
+
+  /// - Returns: nil in a simulation.
+  func openHeapAccount() -> HeapAccount? {
+    limits.execution.memory?.openAccount { [registry, processID = facts.processID] in
+      _ = registry.signal(.terminate, to: processID)
+    }
   }
 
   /// The session keeps less than before.

@@ -9,6 +9,13 @@ struct ChannelChanges: Sendable {
     /// Nil: all.
     case end(String?)
   }
+
+  /// A point to which the changes can be rolled back. A copy of them would make each later message copy all earlier ones.
+  struct Mark: Sendable {
+    fileprivate let listeningCount: Int
+    fileprivate let messageCount: Int
+  }
+
   var listening: [Listening] = []
   private(set) var messages: [ChannelMessage] = []
   private var known: Set<ChannelMessage> = []
@@ -24,6 +31,17 @@ struct ChannelChanges: Sendable {
     guard known.insert(message).inserted else { return }
     messages.append(message)
     bytes += message.sizeEstimate
+  }
+
+  var mark: Mark { Mark(listeningCount: listening.count, messageCount: messages.count) }
+
+  mutating func rollBack(to mark: Mark) {
+    listening.removeLast(max(0, listening.count - mark.listeningCount))
+    while messages.count > mark.messageCount {
+      let message = messages.removeLast()
+      known.remove(message)
+      bytes -= message.sizeEstimate
+    }
   }
 }
 

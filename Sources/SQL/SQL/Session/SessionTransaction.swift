@@ -35,7 +35,7 @@ final class SessionTransaction {
     fileprivate(set) var session: SessionMark
     /// Nil while the transaction has asked nothing of the data plane; then it is the beginning of `data`.
     fileprivate(set) var mark: SavepointMark?
-    fileprivate let channels: ChannelChanges
+    fileprivate let channels: ChannelChanges.Mark
     fileprivate let droppedAtCommit: [TableID]
     /// Of the transaction, before this one.
     fileprivate let savepointBytes: Int
@@ -208,7 +208,7 @@ final class SessionTransaction {
   func addSavepoint(_ name: String, at session: SessionMark) -> Int {
     savepoints.append(
       Savepoint(
-        name: name, session: session, mark: data?.mark(), channels: channels, droppedAtCommit: droppedAtCommit,
+        name: name, session: session, mark: data?.mark(), channels: channels.mark, droppedAtCommit: droppedAtCommit,
         savepointBytes: savepointBytes, deferred: deferred?.events.mark ?? DeferredEvents.Mark(), statistics: statistics
       ))
     savepointBytes += Self.bytesPerSavepoint
@@ -238,7 +238,7 @@ final class SessionTransaction {
     savepoints.removeSubrange((index + 1)...)
     savepointBytes = savepoint.savepointBytes + Self.bytesPerSavepoint
     if phase == .failed { phase = .block }
-    channels = savepoint.channels
+    channels.rollBack(to: savepoint.channels)
     statistics = savepoint.statistics
     droppedAtCommit = savepoint.droppedAtCommit
     deferred?.events.rollBack(to: savepoint.deferred)

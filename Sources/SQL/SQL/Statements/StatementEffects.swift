@@ -6,7 +6,7 @@ import SessionState
 struct StatementEffects {
   private let deferred: DeferredEvents.Mark
   private let drawCount: Int
-  private let ofRoutines: (channels: ChannelChanges, droppedAtCommit: [TableID], settings: Settings)?
+  private let ofRoutines: (channels: ChannelChanges.Mark, droppedAtCommit: [TableID], settings: Settings)?
   private var descriptors: [OpenLargeObjects.Descriptor?]?
 
   /// - Parameter runsRoutines: whether the statement calls functions, which may also notify and change settings.
@@ -14,7 +14,7 @@ struct StatementEffects {
     deferred = session.transaction?.deferred?.events.mark ?? DeferredEvents.Mark()
     drawCount = session.recording.draws.count
     if runsRoutines, let transaction = session.transaction {
-      ofRoutines = (transaction.channels, transaction.droppedAtCommit, session.settings)
+      ofRoutines = (transaction.channels.mark, transaction.droppedAtCommit, session.settings)
       descriptors = transaction.largeObjects?.descriptors
     } else {
       ofRoutines = nil
@@ -25,7 +25,7 @@ struct StatementEffects {
     session.recording.draws.rollBack(to: drawCount)
     guard let transaction = session.transaction else { return }
     if let ofRoutines {
-      transaction.channels = ofRoutines.channels
+      transaction.channels.rollBack(to: ofRoutines.channels)
       transaction.droppedAtCommit = ofRoutines.droppedAtCommit
       session.settings.restore(ofRoutines.settings)
       transaction.largeObjects?.restore(descriptors ?? [])

@@ -10,8 +10,11 @@ enum CatchableCancel {
   ) async throws(SQLError) {
     // Only the statement's own session has its timer, and gets its client's requests.
     if let standIn = session.standIn { throw standIn.decline() }
+    let payer = HeapAccount.Payer.current
     // It begins when this call waits, so inner calls come later in `RunningStatement`.
     let task = Task(executorPreference: session.loop) { () -> SQLError? in
+      let charge = payer.chargeTask()
+      defer { charge.keep() }
       do throws(SQLError) { try await work(session) } catch { return error }
       return nil
     }

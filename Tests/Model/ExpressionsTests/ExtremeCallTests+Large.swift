@@ -1,0 +1,166 @@
+import CHeap
+import Expressions
+import Glibc
+import Synchronization
+import TestSupport
+import Testing
+import Values
+
+extension ExtremeCallTests {
+  /// Sampling is off by some MiB, and small work claims nothing.
+  private static let unclaimedBytesMax = 5 << 20
+  private static let timeUntilCancel = Duration.milliseconds(300)
+
+  /// `APUS_CALLS=name,name` picks functions. The values of a call follow from its function alone.
+  @Test("Every function and aggregate claims what it allocates for large and deep values, and stops after a cancel")
+  func largeCalls() {
+    let all = Self.functions(of: .function) + Self.functions(of: .aggregate)
+    let picked = getenv("APUS_CALLS").map { String(cString: $0).split(separator: ",").map(String.init) }
+    var large = LargeValues()
+    for function in picked.map({ names in all.filter { names.contains($0.name) } }) ?? all.usualShare {
+      var small = ExtremeValues(seed: UInt64(function.id.rawValue))
+      let element: TypeKind = small.random.pick([.text, .jsonb])
+      let types = function.argumentTypes.map { SQLType($0.actual(element)) }
+      let choices = types.map { large.values(of: $0) }
+      guard let only = choices.indices.filter({ !choices[$0].isEmpty }).randomElement(using: &small.random) else {
+        continue
+      }
+      for isAlone in [true, false] {
+        let arguments = types.indices.map { place -> Datum in
+          let isLarge = isAlone ? place == only : !choices[place].isEmpty
+          return isLarge
+            ? small.random.pick(choices[place]) : large.plain(types[place]) ?? small.value(types[place].kind)
+        }
+        checkLarge(function, arguments, types, SQLType(function.returnType.actual(element)))
+      }
+    }
+  }
+
+  private func checkLarge(_ function: BuiltinFunction, _ arguments: [Datum], _ types: [SQLType], _ result: SQLType) {
+    var cost = Self.cost { context throws(SQLError) in try function.run(arguments, types, result, context) }
+    // The first call may have loaded tables.
+    if cost.unclaimedBytes > Self.unclaimedBytesMax {
+      cost = Self.cost { context throws(SQLError) in try function.run(arguments, types, result, context) }
+    }
+    var what: String {
+      let shown = zip(arguments, types).map { $0.isNull ? "NULL" : TextFormat.text($0, as: $1, settings: .standard) }
+      return "\(function.name) (\(function.id.rawValue)) of \(shown.map { $0.prefix(24) })"
+    }
+    #expect(cost.unclaimedBytes <= Self.unclaimedBytesMax, "\(what) allocates more than it claims")
+    #expect(cost.time < Self.longest, "\(what) goes on after a cancel")
+  }
+
+  /// - Returns: what the call has allocated beyond twice its claims, and its time.
+  private static func cost(of call: (EvaluationContext) throws(SQLError) -> Void) -> (
+    unclaimedBytes: Int, time: Duration
+  ) {
+    ValueLedger.shared.sweep()
+    let claims = Claims()
+    ValueLedger.shared.charge(to: claims)
+    ValueLedger.shared.sweep()
+    defer { claims.end() }
+    let start = cpuTime
+    let checkCount = Atomic(0)
+    let isCanceled = Atomic(false)
+    let context = TranscriptTests.context.stopping {
+      // Reading the clock takes longer than the work between two checks.
+      let count = checkCount.add(1, ordering: .relaxed).newValue
+      if count < 64 || count.isMultiple(of: 64), cpuTime - start > timeUntilCancel {
+        isCanceled.store(true, ordering: .relaxed)
+      }
+      return isCanceled.load(ordering: .relaxed)
+    }
+    let account = apus_heap_open()
+    defer { apus_heap_close(account) }
+    let before = apus_heap_charge_thread(account)
+    try? call(context)
+    _ = apus_heap_charge_thread(before)
+    return (apus_heap_peak(account) - 2 * claims.peakBytes, cpuTime - start)
+  }
+}
+
+/// Notes the most that one thread has claimed, and refuses what a small node would. Other tests claim at the same time.
+private final class Claims: ValueAccount {
+  private let thread = Mutex<pthread_t?>(pthread_self())
+  private let range = Mutex<(first: Int, peak: Int)?>(nil)
+
+  var peakBytes: Int { range.withLock { $0.map { $0.peak - $0.first } ?? 0 } }
+
+  func end() { thread.withLock { $0 = nil } }
+
+  func hold(_ bytes: Int) throws(SQLError) {
+    guard thread.withLock({ $0 == pthread_self() }) else { return }
+    let first = range.withLock { min($0?.first ?? bytes, bytes) }
+    guard bytes - first <= 64 << 20 else { throw .largestClient }
+    range.withLock { $0 = (first, max($0?.peak ?? 0, bytes)) }
+  }
+
+  func scheduleSweep() {}
+}
+
+extension BuiltinFunction {
+  fileprivate func run(_ arguments: [Datum], _ types: [SQLType], _ result: SQLType, _ context: EvaluationContext)
+    throws(SQLError)
+  {
+    let constants = zip(arguments, types).map { Expression.constant($0, $1) }
+    if kind == .aggregate {
+      let resolved = try FunctionCatalog.resolveAggregate(name, types)
+      let operands = resolved.operands(constants)
+      var state = try AggregateState(
+        AggregateCall(
+          function: resolved.aggregate, arguments: operands, isDistinct: false, filter: nil, type: resolved.resultType))
+      let values = try operands.map { operand throws(SQLError) in try operand.evaluate(row: [], context) }
+      for _ in 0..<2 { try state.accumulate(values[0], values.dropFirst().first ?? .null, context) }
+      _ = try state.finish()
+    } else if returnsSet {
+      var all = try rows(arguments, types: types, context)
+      for _ in 0..<1_000 { _ = all.next() }
+    } else {
+      _ = try Expression.call(id, constants, result).evaluate(row: [], context)
+    }
+  }
+}
+
+/// The values of a type are those of these texts that it can read, so a new type has some without a word here.
+private struct LargeValues {
+  private static let bytes = 200_000
+
+  private static func many(_ part: String, _ head: String = "", _ tail: String = "") -> String {
+    head + String(repeating: part, count: bytes / part.utf8.count) + tail
+  }
+
+  private static func distinct(_ part: (Int) -> String, _ separator: String, _ head: String = "", _ tail: String = "")
+    -> String
+  {
+    head + (0..<bytes / 10).map(part).joined(separator: separator) + tail
+  }
+
+  private static func deep(_ open: String, _ close: String) -> String {
+    String(repeating: open, count: 500) + many("1,", "[", "1]") + String(repeating: close, count: 500)
+  }
+
+  private static let texts = [
+    many("a"), many("a "), many("10"), many("1,", "[", "1]"), many("[],", "[", "1]"), deep("[", "]"),
+    deep("{\"a\":", "}"), distinct({ "\"\($0)\":1" }, ",", "{", "}"), many("1,", "{", "1}"),
+    distinct({ "\($0)=>1" }, ","), distinct({ "w\($0)" }, " "), many("a.", "", "a"), many("a|", "", "a"),
+    many(".a", "$"), distinct({ "[\(2 * $0),\(2 * $0 + 1))" }, ",", "{", "}"),
+    distinct({ "\($0) \($0 % 2)" }, ",", "LINESTRING(", ")"), distinct({ "\($0 % 90) 0" }, ",", "MULTIPOINT(", ")"),
+  ]
+  /// With these beside a large value, a call does its work and does not just refuse.
+  private static let plainTexts = ["$.**", "a", "1", "{a}", "POINT(0 0)"]
+
+  private var known: [TypeKind: [Datum]] = [:]
+
+  mutating func values(of type: SQLType) -> [Datum] {
+    if let values = known[type.kind] { return values }
+    let mayBeLarge = type.kind.unpackingFactor > 0 || [.array, .record].contains(type.representation)
+    let values = (mayBeLarge ? Self.texts : []).compactMap { try? TextFormat.parse($0, as: type, now: 0) }
+    known[type.kind] = values.filter { $0.heapSizeEstimate > Self.bytes / 16 }
+    return known[type.kind] ?? []
+  }
+
+  func plain(_ type: SQLType) -> Datum? {
+    let texts = Self.plainTexts.dropFirst(type.kind == .jsonpath ? 0 : 1)
+    return texts.lazy.compactMap { try? TextFormat.parse($0, as: type, now: 0) }.first
+  }
+}
