@@ -183,12 +183,12 @@ groups:
           summary: "{{ $labels.instance }} listens beyond loopback without certificates"
           description: Give the node certificates.
       - alert: ApusSlotBehind
-        expr: apus_slot_lag_seconds > on (job, instance) group_left apus_slot_lag_max_seconds / 4
+        expr: apus_slot_lag_seconds > 6 * 3600
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "Replication slot {{ $labels.slot }} is {{ $value | humanizeDuration }} behind"
-          description: Start its consumer, or drop the slot. It keeps old row versions, and becomes invalid at history_hold_max.
+          description: Start its consumer, or drop the slot. It keeps old row versions, and becomes invalid when a disk runs short.
       - alert: ApusSlotInvalid
         expr: apus_slots_invalid > 0
         labels: {severity: critical}

@@ -10,13 +10,14 @@ import Tablet
 import Transactions
 import Values
 
-/// At the catalog's leader: invalidates slots that are too far behind, and drops those whose session or database has ended.
+/// At the catalog's leader: reports slots that are far behind, and drops those whose session or database has ended.
 package final class SlotUpkeep: Sendable {
   private let slots: SlotStore
   private let logger: Logger
   private let task = Mutex<Task<Void, Never>?>(nil)
 
   private static let intervalNanoseconds: UInt64 = 3_000_000_000
+  private static let alarmingLagMicroseconds: UInt64 = 6 * 3_600_000_000
   private var node: NodeCore { slots.node }
 
   init(_ slots: SlotStore, logger: Logger) { (self.slots, self.logger) = (slots, logger) }
@@ -39,10 +40,10 @@ package final class SlotUpkeep: Sendable {
   package func alarms() async -> [String] {
     await own().compactMap { slot in
       if let loss = slot.loss { return "replication slot \(slot.name) is invalid because \(loss); drop it" }
-      let (lag, limit) = (lag(of: slot), node.gateway.slotLagMax)
-      guard lag > limit / 4 else { return nil }
+      let lag = node.gateway.lag(of: slot)
+      guard lag > Self.alarmingLagMicroseconds else { return nil }
       return
-        "replication slot \(slot.name) is \(lag / 1_000_000) s behind, and becomes invalid at \(limit / 1_000_000) s"
+        "replication slot \(slot.name) is \(lag / 1_000_000) s behind, and keeps old row versions; start its consumer, or drop it"
     }
   }
 
@@ -56,8 +57,6 @@ package final class SlotUpkeep: Sendable {
       current.loss = reason
     }
   }
-
-  private func lag(of slot: ReplicationSlot) -> UInt64 { node.gateway.lag(of: slot) }
 
   private func own() async -> [ReplicationSlot] {
     let all = slots.all
@@ -75,8 +74,6 @@ package final class SlotUpkeep: Sendable {
       if slot.isTemporary, await slots.owner(of: slot, registry) == nil { missed.insert(slot) }
       if slot.isOrphan(in: node.gateway.catalog) || missed.contains(slot) && ownerless.contains(slot) {
         _ = try? await slots.replace(slot.name) { $0 == slot ? nil : $0 }
-      } else if slot.loss == nil, lag(of: slot) > node.gateway.slotLagMax {
-        _ = try? await invalidate(slot, because: "it was further behind than history_hold_max")
       }
     }
     return missed

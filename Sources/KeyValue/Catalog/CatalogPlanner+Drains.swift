@@ -1,7 +1,7 @@
 import Keys
 import Schema
 
-/// Rows of dropped tables are kept for readers of earlier times, but they keep no node in the cluster.
+/// Rows of dropped tables are kept for readers of earlier times, but they keep a node in the cluster only for a slot.
 extension CatalogPlanner {
   func drain(of node: NodeID) -> NodeDrain {
     NodeDrain(of: node, in: catalog, liveNodes: liveNodes, replicationFactor: replicationFactor)
@@ -21,7 +21,9 @@ extension CatalogPlanner {
         homes.insert(home)
       }
     }
-    for home in homes.sorted() { giveUpSharedTablets(of: home, in: &plan) }
+    for home in homes.sorted() where heldBySlots.isDisjoint(with: catalog.retiredKeys(in: home)) {
+      giveUpSharedTablets(of: home, in: &plan)
+    }
   }
 
   /// Removes tablets without rows of any table that will never have a leader again. No transaction can ask them for anything.

@@ -48,7 +48,9 @@ extension CatalogPlanner {
       }
     }
     // The others wait for their readers (`FormerMembers`).
-    plan.removals += catalog.misplacedRetired.filter { !catalog.wasCopiedAway($0) }.map { .retired($0.key) }
+    let misplaced = catalog.misplacedRetired.filter { !catalog.wasCopiedAway($0) }.map(\.key)
+    let held = misplaced.isEmpty ? [] : heldBySlots
+    plan.removals += misplaced.filter { !held.contains($0) }.map { .retired($0) }
   }
 
   /// The shared tablets of tablespaces that have no rows left in any of them. They would keep their nodes from leaving.

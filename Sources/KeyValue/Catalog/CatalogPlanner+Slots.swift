@@ -4,6 +4,20 @@ import Tablet
 import Values
 
 extension CatalogPlanner {
+  /// The keys of the retired relations whose changes a slot has yet to send. No rule, drain or `DROP TABLESPACE` takes these away.
+  var heldBySlots: Set<StorageID> {
+    if catalog.retired.isEmpty { return [] }
+    let holds = slots.values.filter { $0.loss == nil }.map { NeededHistory.Slot($0, in: catalog) }
+    return Set(catalog.retired.values.filter { old in holds.contains { $0.reads(old) } }.map(\.key))
+  }
+
+  /// Whether `separate` may have more to do when a slot has moved, which makes no new version of the catalog.
+  var waitsForSlots: Bool {
+    let mayWait =
+      catalog.nodes.values.contains(where: \.isLeaving) || !catalog.misplacedRetired.allSatisfy(catalog.wasCopiedAway)
+    return mayWait && !heldBySlots.isEmpty
+  }
+
   /// A slot that comes or goes is a new version of the catalog, as nodes record steps and keep history for it. Its progress is none.
   func replace(_ old: ReplicationSlot?, by new: ReplicationSlot?) throws(SQLError) -> Plan {
     guard let key = (old ?? new)?.key, slots[key] == old else { throw .staleSlot }

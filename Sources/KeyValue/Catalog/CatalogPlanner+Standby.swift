@@ -106,7 +106,7 @@ extension CatalogPlanner {
       }
       plan.puts.append(.tablespace(tablespace))
     }
-    for id in dropped where catalog.tablespaces[id] != nil { plan.removals += removals(ofTablespace: id) }
+    for id in dropped where catalog.tablespaces[id] != nil { drop(tablespace: id, in: &plan) }
     return plan
   }
 

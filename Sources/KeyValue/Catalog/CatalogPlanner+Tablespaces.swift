@@ -18,11 +18,19 @@ extension CatalogPlanner {
     let known = catalog.tablespace(named: name)
     guard let new = try change.applied(to: name, newID: TableID(counters.table + 1), in: catalog) else {
       guard let known else { return plan }
-      plan.removals = removals(ofTablespace: known.id)
+      drop(tablespace: known.id, in: &plan)
       return plan
     }
     if new == known { return plan }
     if new.backupDestination != nil, catalog.clusterVersion < ClusterVersion.backups { throw .backupsNeedUpgrade }
+    if catalog.clusterVersion < ClusterVersion.exportedShares,
+      new.options.contains(where: { $0.name == TablespaceDescriptor.sharesOption })
+    {
+      throw SQLError(
+        .objectNotInPrerequisiteState,
+        "\(TablespaceDescriptor.sharesOption) needs cluster version \(ClusterVersion.exportedShares)",
+        hint: "Upgrade all nodes, then run apus upgrade finalize.")
+    }
     if known == nil, new.id != TablespaceDescriptor.clusterID { counters.table += 1 }
     if let obstacle = VoterChoice(rule: new.rule, nodes: catalog.placementNodes).impossibility {
       throw .impossible(name, obstacle)
@@ -31,13 +39,18 @@ extension CatalogPlanner {
     return plan
   }
 
-  /// Its shared tablets go, with the rows that they have kept for readers of earlier times.
-  func removals(ofTablespace id: TableID) -> [CatalogRecord.Key] {
-    if id == TablespaceDescriptor.clusterID { return [.tablespace(id)] }
-    var plan = Plan()
-    if let locks = catalog.advisoryLocks(in: id) { remove(locks, from: &plan) }
-    if let messages = catalog.messages(in: id) { remove(messages, from: &plan) }
-    return [.tablespace(id)] + plan.removals + catalog.retiredKeys(in: id).map { .retired($0) }
+  /// Its shared tablets go, with the rows that they have kept for readers of earlier times, once no slot needs these.
+  func drop(tablespace id: TableID, in plan: inout Plan) {
+    plan.removals.append(.tablespace(id))
+    if id == TablespaceDescriptor.clusterID { return }
+    var own = Plan()
+    if let locks = catalog.advisoryLocks(in: id) { remove(locks, from: &own) }
+    if let messages = catalog.messages(in: id) {
+      remove(messages, from: &own)
+      if slots.values.contains(where: { $0.loss == nil }) { retire(messages, in: &plan) }
+    }
+    let held = heldBySlots
+    plan.removals += own.removals + catalog.retiredKeys(in: id).filter { !held.contains($0) }.map { .retired($0) }
   }
 
   /// Puts a table into another tablespace, and the indexes that lay where it did. `separate` and `ReplicaMover` do the rest.

@@ -137,7 +137,7 @@ package actor CatalogService {
     planner.configuredNodes = members()
     planner.catalogVoters = voters
     planner.timeline = replica.timeline
-    (planner.slots, planner.historyMicroseconds) = (replica.slots, host.historyMicroseconds)
+    planner.historyMicroseconds = host.historyMicroseconds
     planner.sequencePosition = { [replica] in replica.position(of: $0) }
     let plan: CatalogPlanner.Plan
     switch request.action {
@@ -175,7 +175,7 @@ package actor CatalogService {
     if plan.isEmpty {
       return .done(CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: catalog.version))
     }
-    if waitsForSlots(plan) { return .notReady }
+    noteHistoryLost(by: plan, planner)
     let version = catalog.version + (plan.puts.contains { $0.key == .version } ? 1 : 0)
     // The leader's lease could run out just before the write, at each attempt.
     let isLarge = plan.puts.count > Self.objectsOnLoopMax
@@ -342,15 +342,17 @@ package actor CatalogService {
     guard arrangedVersion != box.current.version else { return }
     await carryOut { planner in
       let plan = planner.separate()
-      if plan.isEmpty { arrangedVersion = planner.catalog.version }
+      if plan.isEmpty, !planner.waitsForSlots { arrangedVersion = planner.catalog.version }
       return plan
     }
   }
 
   private var planner: CatalogPlanner {
-    CatalogPlanner(
+    var planner = CatalogPlanner(
       catalog: box.current, counters: replica.counters, liveNodes: liveNodes(), replicationFactor: replicationFactor,
       time: host.hybridTime)
+    planner.slots = replica.slots
+    return planner
   }
 
   /// Writes a change that this service has decided on itself, planned on the newest catalog.
@@ -366,7 +368,7 @@ package actor CatalogService {
   /// - Returns: the new version of the catalog; nil where no change is known to be made.
   private func carryOutAlone(_ decide: (CatalogPlanner) -> CatalogPlanner.Plan?) async -> UInt64? {
     guard await host.isServing(.catalog), case let planner = self.planner, let plan = decide(planner), !plan.isEmpty,
-      passesCheck(plan), !waitsForSlots(plan)
+      passesCheck(plan)
     else { return nil }
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
@@ -415,7 +417,7 @@ package actor CatalogService {
     let old = merged.olderThan(
       Self.mergedLifetime, among: all.filter(\.isMerged).map(\.id), now: clock.monotonicNanoseconds())
     let kept = all.isEmpty ? [] : box.current.droppedTabletsToKeep(crampedNodes: host.neededHistory.crampedNodes)
-    let left = all.filter { $0.isMerged ? old.contains($0.id) : !kept.contains($0.id) }.map(\.id).sorted()
+    let left = withoutHeld(all.filter { $0.isMerged ? old.contains($0.id) : !kept.contains($0.id) }).map(\.id).sorted()
     if left.isEmpty { return }
     var drained: [TabletID] = []
     for tablet in left where await isDrained(tablet) { drained.append(tablet) }
@@ -423,18 +425,10 @@ package actor CatalogService {
     await enter()
     defer { leave() }
     let catalog = box.current
-    let gone = drained.filter { id in catalog.tablets[id].map { !catalog.isCurrent($0) } ?? false }
+    let gone = withoutHeld(drained.compactMap { catalog.tablets[$0] }.filter { !catalog.isCurrent($0) }).map(\.id)
     if gone.isEmpty { return }
     let version = CatalogRecord.version(catalog.version + 1).document
-    // The shared tablets of a dropped tablespace may have relations that were retired before they had left.
-    let stranded = gone.compactMap { catalog.tablets[$0] }.flatMap { tablet -> [StorageID] in
-      guard let home = tablet.home, !tablet.isMerged else { return [] }
-      let bounds = KeyRange(lower: tablet.lower, upper: tablet.upper)
-      return catalog.retiredKeys(in: home).filter { key in
-        catalog.retired[key]?.storages.contains { !$0.wholeRange.intersection(bounds).isEmpty } == true
-      }
-    }
-    if waitsForSlots(CatalogPlanner.Plan(removing: stranded.map { .retired($0) })) { return }
+    let stranded = gone.compactMap { catalog.tablets[$0] }.flatMap(catalog.retiredKeys(inShared:))
     // In the same write: a reader would look for their rows in a shared tablet, and find none.
     let storages = Set(stranded + gone.flatMap { catalog.retiredKeys(needing: $0) }).sorted()
     let keys: [CatalogRecord.Key] = gone.map { .tablet($0) } + storages.map { .retired($0) }
@@ -443,6 +437,14 @@ package actor CatalogService {
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
     _ = await write([version] + documents, id: ticket.id, floor: ticket.loggedFloor)
+  }
+
+  /// Leaves out the shared tablets of dropped tablespaces that have rows for a slot.
+  private func withoutHeld(_ tablets: [TabletDescriptor]) -> [TabletDescriptor] {
+    guard tablets.contains(where: { $0.home != nil && !$0.isMerged }) else { return tablets }
+    let planner = planner
+    let held = planner.heldBySlots
+    return tablets.filter { held.isDisjoint(with: planner.catalog.retiredKeys(inShared: $0)) }
   }
 
   /// More are kept only for open snapshots: a later read of the past that needs one of the others is too old.

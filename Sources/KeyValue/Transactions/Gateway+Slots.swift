@@ -22,9 +22,6 @@ extension Gateway {
     }
   }
 
-  /// How far a slot may fall behind, in microseconds.
-  package var slotLagMax: UInt64 { router.tablets.hosts[0].historyHoldMicroseconds }
-
   /// In microseconds.
   package func lag(of slot: ReplicationSlot) -> UInt64 {
     let now = clock.latest().microseconds
@@ -34,8 +31,7 @@ extension Gateway {
   /// - Parameter isCramped: whether a disk runs short. Then only the slots count whose consumers keep up.
   func slotHolds(isCramped: Bool) -> [NeededHistory.Slot] {
     let (catalog, host, now) = (catalog, router.tablets.hosts[0], clock.latest())
-    let oldest = now.subtracting(microseconds: slotLagMax)
-    let valid = services.slots().filter { $0.loss == nil && $0.confirmed.time >= oldest && !$0.isOrphan(in: catalog) }
+    let valid = services.slots().filter { $0.loss == nil && !$0.isOrphan(in: catalog) }
     let recent = now.subtracting(microseconds: min(host.historyMicroseconds, Self.crampedLagMax))
     let kept = valid.filter { !isCramped || $0.confirmed.time >= recent }
     if kept.count < valid.count { host.noteSlotsLoseHistory(because: "the disk of a node runs short") }

@@ -27,6 +27,15 @@ extension CatalogSnapshot {
     return kept
   }
 
+  /// The retired relations that have rows in a shared tablet.
+  package func retiredKeys(inShared tablet: TabletDescriptor) -> [StorageID] {
+    guard let home = tablet.home, !tablet.isMerged else { return [] }
+    let bounds = KeyRange(lower: tablet.lower, upper: tablet.upper)
+    return retiredKeys(in: home).filter { key in
+      retired[key]?.storages.contains { !$0.wholeRange.intersection(bounds).isEmpty } == true
+    }
+  }
+
   /// Whether a tablet of a dropped or emptied relation has a replica where a rule forbids it by now.
   package func isMisplaced(dropped tablet: TabletDescriptor) -> Bool {
     guard hasConfiningRule, !isCurrent(tablet), let old = retiredOwner(of: tablet.id) else { return false }

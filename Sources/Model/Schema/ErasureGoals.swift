@@ -15,6 +15,8 @@ package struct ErasureGoals: Sendable {
   private var separated: Set<TabletID> = []
   /// Confined tables that had their rows in another storage before.
   private var rewritten: [TableDescriptor] = []
+  /// The tablespaces whose shared tablets still have emptied states of departed relations, for a slot.
+  private var unfinishedHomes: Set<TableID> = []
   /// The tables of a branch or a restored database become readable with it. They had no other storage or rule before.
   private var branchTimes: Set<HybridTime> = []
 
@@ -23,7 +25,9 @@ package struct ErasureGoals: Sendable {
     guard catalog.hasConfiningRule else { return }
     let objects = catalog.tables.values.sorted { $0.id < $1.id }
     for object in objects { noteDeparture(of: object) }
-    let unforgotten = Set(catalog.misplacedRetired.map(\.relation.id))
+    let misplaced = catalog.misplacedRetired
+    let unforgotten = Set(misplaced.map(\.relation.id))
+    unfinishedHomes = Set(misplaced.filter { !catalog.wasCopiedAway($0) }.flatMap(\.storages).map(\.home))
     branchTimes = Set(objects.filter { $0.database != nil && $0.readableFrom > .zero }.map(\.readableFrom))
     rewritten = objects.filter {
       $0.isTable && $0.readableFrom > .zero && !branchTimes.contains($0.readableFrom) && catalog.isConfined($0)
@@ -96,7 +100,7 @@ package struct ErasureGoals: Sendable {
   package func goal(ofFilesAround key: [UInt8]) -> UInt64 {
     let home = StorageID(startOf: key).home
     let gone = (departed[home] ?? []) + rewritten.filter { $0.storage.home != home || $0.isRegional }.map(\.id)
-    return Self.goal(gone.map { UInt64($0.rawValue) })
+    return Self.goal(gone.map { UInt64($0.rawValue) + (unfinishedHomes.contains(home) ? 1 << 32 : 0) })
   }
 
   /// That of a store which is linked to the files around a key. They may have rows of any relation in that part of the key space.

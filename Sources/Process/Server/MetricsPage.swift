@@ -287,9 +287,6 @@ struct MetricsPage {
     let slots = node.catalogReplica.slots.values.sorted { $0.name < $1.name }
     page.gauge(
       "apus_slots_invalid", "Replication slots that have lost changes.", Double(slots.count { $0.loss != nil }))
-    page.gauge(
-      "apus_slot_lag_max_seconds", "The lag at which a replication slot becomes invalid.",
-      Double(node.gateway.slotLagMax) / 1e6)
     page.begin("apus_slot_lag_seconds", "Since the position that a valid slot's consumer has confirmed.", "gauge")
     for slot in slots where slot.loss == nil {
       page.sample("apus_slot_lag_seconds", Double(node.gateway.lag(of: slot)) / 1e6, [("slot", slot.name)])

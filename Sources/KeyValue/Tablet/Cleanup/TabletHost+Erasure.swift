@@ -117,10 +117,11 @@ extension TabletHost {
     defer { erasure.running.remove(id) }
     guard let replica = replicas[id], let store = replica.store else { return }
     let goal = goal(of: replica)
+    let goals = erasure.goals
     let isClean =
       id == .catalog
       && erasure.metByCatalog.map {
-        $0.goal(of: id) == recordedGoal(of: replica) && erasure.goals.catalogIsClean(after: $0)
+        $0.goal(of: id) == recordedGoal(of: replica) && goals.catalogIsClean(after: $0)
       } == true
     if goal != 0, !isClean {
       let (began, giveUp) = (replica.appliedTime, replica.now + Self.backupPatience)
@@ -131,8 +132,8 @@ extension TabletHost {
         while replica.catalogStart < began, replica.now < giveUp {
           guard await loop.sleep(nanoseconds: 100_000_000), mayErase(replica) else { return }
         }
-        if let start = replica.observer?.slotStart, start < began {
-          noteSlotsLoseHistory(because: "a placement rule has values erased from the catalog")
+        while replica.observer?.slotStart ?? .max < began {
+          guard await loop.sleep(nanoseconds: 1_000_000_000), mayErase(replica) else { return }
         }
         // The flush records it, so that a backup knows after a restart too which deletions are gone.
         replica.historyCutoff = max(replica.historyCutoff, began)
@@ -145,6 +146,8 @@ extension TabletHost {
       return
     }
     erasure.recorded[id] = (replica.replica, replica.storeName, goal)
+    // The goal may change again before the next look, as it does for each table of a branch.
+    if id == .catalog { erasure.metByCatalog = goals }
     if goal == 0 { return }
     // The engine's list of files has their first and last keys. With this flush it forgets the files that were rewritten.
     _ = await flushAndWait(replica, store)
@@ -152,7 +155,7 @@ extension TabletHost {
     replica.probe("a store is erased")
   }
 
-  /// For so long the catalog keeps its history for the next increment, and for slots.
+  /// For so long the catalog keeps its history for the next increment. It keeps it for a slot without a limit.
   private static var backupPatience: UInt64 { 120_000_000_000 }
   /// A request whose answer was lost is repeated within this time, also at a new leader.
   private static var answerNanoseconds: UInt64 { 5_000_000_000 }

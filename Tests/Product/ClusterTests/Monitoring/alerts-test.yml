@@ -61,8 +61,6 @@ tests:
       - {series: 'apus_logins_refused_total{job="apus", instance="good"}', values: '0+1x20'}
       - {series: 'apus_slot_lag_seconds{job="apus", instance="bad", slot="shop"}', values: '21000+60x20'}
       - {series: 'apus_slot_lag_seconds{job="apus", instance="good", slot="shop"}', values: '0+60x20'}
-      - {series: 'apus_slot_lag_max_seconds{job="apus", instance="bad"}', values: '86400x20'}
-      - {series: 'apus_slot_lag_max_seconds{job="apus", instance="good"}', values: '86400x20'}
       - {series: 'apus_jobs_failing{job="apus", instance="bad"}', values: '1x20'}
       - {series: 'apus_jobs_failing{job="apus", instance="good"}', values: '0x20'}
       - {series: 'apus_slots_invalid{job="apus", instance="bad"}', values: '1x20'}

@@ -1,6 +1,6 @@
 """The errors that one session gets because of another one."""
 
-from parts.hosting.hosts import require, wait_until
+from parts.hosting.hosts import require
 
 from .scene import Scene
 
@@ -163,14 +163,6 @@ def catalog_leader(scene: Scene) -> None:
     mover.expect(f"BEGIN; {move}")
     scene.shell(f"cluster/node {leader} kill --dir .apus/5633")
     mover.expect("COMMIT", "40001")
-
-
-def invalid_slot(scene: Scene) -> None:
-    scene.start_cluster(5633, variables="APUS_HISTORY_WINDOW=5 APUS_HISTORY_HOLD_MAX=5")
-    session = scene.session(5633)
-    session.expect("SELECT pg_create_logical_replication_slot('idle', 'test_decoding')")
-    wait_until("the slot is lost", lambda: session.value("SELECT wal_status FROM pg_replication_slots") == "lost")
-    session.expect("SELECT pg_logical_slot_get_changes('idle', NULL, NULL)", "55000")
 
 
 def require_deadlock(scene: Scene, definitions: str, holds: str, waits: str, closes: str) -> None:
