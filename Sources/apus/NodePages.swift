@@ -83,6 +83,12 @@ struct NodePages: ParsableArguments {
     return document
   }
 
+  /// The one that the options name; nil for the cluster's own.
+  func database() throws -> String? {
+    let target = try connection.target()
+    return PlacementFile.database(named: target.parameters["dbname"] ?? target.resolved.database)
+  }
+
   func status() async throws -> StatusDocument { try document(in: try await get("status")) }
 
   /// For one page of several: nil where the node does not answer.
@@ -92,9 +98,11 @@ struct NodePages: ParsableArguments {
   }
 
   /// Runs a statement on the node that a status is from, unless the options name a SQL port.
+  /// - Parameter database: nil for that of the options.
   /// - Parameter hint: for the user, where it fails.
-  func execute(_ statement: String, at status: StatusDocument, hint: String) throws {
+  func execute(_ statement: String, in database: String? = nil, at status: StatusDocument, hint: String) throws {
     var target = try connection.target()
+    if let database { target.database = database }
     if connection.port == nil {
       let own = status.nodes.first { $0.id == status.node } ?? status.nodes.first(where: \.live)
       guard let sql = own.flatMap({ Address($0.sql) }) else {

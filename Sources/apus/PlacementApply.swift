@@ -10,34 +10,40 @@ extension PlacementCommand {
       abstract: "Bring a cluster to what a file says.",
       discussion: """
         Runs the statements that `plan` shows, then waits until the replicas are where they should be. It may be \
-        interrupted at any time: the cluster goes on moving, and running it again does what is left.
+        interrupted at any time: the cluster goes on moving, and running it again does what is left. The exit status is \
+        1 while a table of the file is missing, or cannot be placed.
         """)
     @OptionGroup var file: File
     @OptionGroup var server: NodePages
     @Flag(name: .long, help: "Do not wait for the replicas.")
     var noWait = false
+    @Flag(name: .long, help: "Succeed although tables of the file do not exist yet.")
+    var allowMissing = false
 
     func run() async throws {
-      let placement = try file.read()
+      let placement = try file.read(for: try server.database())
       let status = try await server.status()
       let plan = try PlacementCommand.plan(placement, for: status)
       try change(plan, status)
-      for table in plan.absentTables {
-        say("\(table.position): there is no table \(table.name) yet; create it in tablespace \(table.tablespace)")
+      let absences = plan.absences.joined(separator: "\n")
+      guard absences.isEmpty || allowMissing else {
+        throw CleanExit.failure(
+          "error: \(absences)\nhint: create the table, mend its name, or name its database with -d; then run the command again"
+        )
       }
-      for table in plan.regional.absentTables {
-        say("\(table.position): there is no table \(table.name) yet; run the command again once it is there")
-      }
+      if !absences.isEmpty { say(absences) }
       if noWait { return }
       try await follow(placement)
+      say(absences.isEmpty ? "everything is where \(file.file) says" : "everything else is where \(file.file) says")
     }
 
     private func change(_ plan: PlacementPlan, _ status: StatusDocument) throws {
-      let statements = plan.changes.flatMap(\.statements)
+      let statements = plan.changes.flatMap { change in change.statements.map { (sql: $0, database: change.database) } }
       for (position, statement) in statements.enumerated() {
-        say(statement)
+        say(statement.sql)
         let left = "\(statements.count - position) of \(statements.count) statements are left"
-        try server.execute(statement, at: status, hint: "\(left); mend the cause and run the command again")
+        try server.execute(
+          statement.sql, in: statement.database, at: status, hint: "\(left); mend the cause and run the command again")
       }
     }
 
@@ -55,7 +61,10 @@ extension PlacementCommand {
           for (tablespace, obstacle) in plan.obstacles.sorted(by: { $0.key < $1.key }) {
             say("the rule of \(tablespace) cannot be kept now: \(obstacle); its replicas stay where they are")
           }
-          return say("everything is where \(file.file) says")
+          if placement.namedTablespaces.isDisjoint(with: plan.obstacles.keys) { return }
+          throw CleanExit.failure(
+            "error: not everything is where \(file.file) says\nhint: start or add nodes that the rule allows, and run the command again"
+          )
         }
         let line =
           !plan.separations.isEmpty
@@ -64,7 +73,7 @@ extension PlacementCommand {
           : count == 0
             ? "the last replicas are given up"
             : "\(count) replica\(count == 1 ? "" : "s") to go, \(PlacementText.size(plan.bytesToCopy))"
-        if line != last { say(line) }
+        if line != last { PlacementCommand.show(line + "\n") }
         last = line
         try await Task.sleep(for: .milliseconds(500))
       }

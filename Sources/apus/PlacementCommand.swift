@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import PostgresClient
 import Server
+import SessionState
 
 /// `apus placement`: where the data of a cluster is, and where it is to be.
 struct PlacementCommand: ParsableCommand {
@@ -19,8 +20,8 @@ struct PlacementCommand: ParsableCommand {
     @Argument(help: "The YAML file.")
     var file: String
 
-    func read() throws -> PlacementFile {
-      try Self.reading(file) { try PlacementFile(yaml: $0, named: file) }
+    func read(for database: String?) throws -> PlacementFile {
+      try Self.reading(file) { try PlacementFile(yaml: $0, named: file, database: database) }
     }
 
     static func reading<Value>(_ file: String, _ read: (String) throws -> Value) throws -> Value {
@@ -39,7 +40,7 @@ struct PlacementCommand: ParsableCommand {
     var topology: String?
 
     func run() throws {
-      let placement = try file.read()
+      let placement = try file.read(for: nil)
       let tableCount = placement.tables.count + placement.regionalTables.count
       var lines = ["\(file.file) is good: \(placement.tablespaces.count) rules, \(tableCount) tables"]
       if let topology {
@@ -55,7 +56,7 @@ struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Print a cluster's placement as a file.")
     @OptionGroup var server: NodePages
 
-    func run() async throws { say(try await server.status().file.yaml, terminator: "") }
+    func run() async throws { say(try await server.status().file.yaml(for: try server.database()), terminator: "") }
   }
 
   struct Plan: AsyncParsableCommand {
@@ -66,9 +67,9 @@ struct PlacementCommand: ParsableCommand {
     @OptionGroup var server: NodePages
 
     func run() async throws {
-      let placement = try file.read()
+      let placement = try file.read(for: try server.database())
       let status = try await server.status()
-      say(PlacementText(status).text(of: try PlacementCommand.plan(placement, for: status)), terminator: "")
+      PlacementCommand.show(PlacementText(status).text(of: try PlacementCommand.plan(placement, for: status)))
     }
   }
 
@@ -99,12 +100,14 @@ struct PlacementCommand: ParsableCommand {
     func run() async throws {
       let status = try await server.status()
       guard let table else { return say(PlacementText(status).text(of: try outage(in: status)), terminator: "") }
-      let explanations = status.holders(ofTableNamed: table).compactMap { PlacementExplanation(of: $0, in: status) }
+      let holders = status.relation(named: table, in: try server.database()).map(status.holders) ?? []
+      let explanations = holders.compactMap { PlacementExplanation(of: $0, in: status) }
       guard !explanations.isEmpty else {
         throw CleanExit.failure(
-          "error: there is no table \(table)\nhint: names are as the catalog has them, without quotes")
+          "error: there is no table \(table)\nhint: names are as the catalog has them, without quotes; -d names the database"
+        )
       }
-      say(explanations.map(PlacementText(status).text).joined(separator: "\n"), terminator: "")
+      PlacementCommand.show(explanations.map(PlacementText(status).text).joined(separator: "\n"))
     }
   }
 
@@ -125,7 +128,7 @@ struct PlacementCommand: ParsableCommand {
         try await Task.sleep(for: .milliseconds(250))
         (status, audit) = try await look()
       }
-      say(PlacementText(status).text(of: audit), terminator: "")
+      PlacementCommand.show(PlacementText(status).text(of: audit))
       if !audit.isGood { throw ExitCode.failure }
     }
 
@@ -138,6 +141,9 @@ struct PlacementCommand: ParsableCommand {
       return (status, PlacementAudit(status, folders: folders))
     }
   }
+
+  /// Prints whole lines, in which a table of another database is `database.schema.table`.
+  static func show(_ text: String) { say(text.replacing(String(DatabaseName.mark), with: "."), terminator: "") }
 
   static func plan(_ file: PlacementFile?, for status: StatusDocument) throws -> PlacementPlan {
     do throws(ConfigurationError) {

@@ -7,9 +7,9 @@ struct PlacementText {
 
   func text(of plan: PlacementPlan) -> String {
     var text = ""
-    if plan.isDone { text += "The cluster is as the file says.\n\n" }
-    let statements = plan.changes.flatMap(\.statements)
-    if !statements.isEmpty { text += statements.map { "\($0);\n" }.joined() + "\n" }
+    if plan.isDone, plan.absences.isEmpty { text += "The cluster is as the file says.\n\n" }
+    let statements = plan.changes.flatMap(\.shownStatements)
+    if !statements.isEmpty { text += statements.map { "\($0)\n" }.joined() + "\n" }
     for (tablespace, rule) in plan.rules.sorted(by: { $0.key < $1.key }) { text += "\(tablespace): \(rule)\n" }
     if !plan.rules.isEmpty { text += "\n" }
     if !plan.separations.isEmpty {
@@ -46,9 +46,7 @@ struct PlacementText {
         ["table", "key", "which values"],
         plan.regional.probedKeys.map { [$0.table, $0.key, $0.isGenerated ? "those that a client gives" : "all"] })
     }
-    let absent =
-      plan.absentTables.map { ($0.position, $0.name) } + plan.regional.absentTables.map { ($0.position, $0.name) }
-    for (position, name) in absent { text += "\(position): there is no table \(name) yet\n" }
+    text += plan.absences.map { "\($0)\n" }.joined()
     return text + catalog(plan) + obstacles(plan)
   }
 

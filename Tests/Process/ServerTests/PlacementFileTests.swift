@@ -1,5 +1,6 @@
 import Foundation
 import PlacementRules
+import Schema
 import Server
 import Testing
 
@@ -47,24 +48,49 @@ struct PlacementFileTests {
             - {cloud: aws, region: "1", zone: "*", min_num_replicas: 1, max_num_replicas: 3, leader_preference: 1}
         plain:
           num_replicas: 5
+          backup_destination: "/backups"
+          export_common_shares: "on"
       tables:
         public.t: plain
         "o'k.\\"x\\"": "a b"
         public.u: {"by": "country", "a b": ["DE", "7"], "otherwise": "plain"}
         public.v: {"with": ["a", "b"]}
         public.w: {"by": "writer"}
+      databases:
+        shop:
+          tables:
+            public.t: "a b"
 
       """
     let file = try PlacementFile(yaml: text, named: "f")
-    #expect(file.yaml == text)
-    #expect(file.tables.map(\.name) == ["public.t", #"o'k."x""#])
+    #expect(file.yaml() == text)
+    #expect(file.tables.map(\.name) == ["public.t", #"o'k."x""#, "public.t"])
+    let named = try PlacementFile(yaml: file.yaml(for: "other"), named: "f", database: "other")
+    #expect(named.tables.map(\.database) == [nil, nil, "shop"])
+  }
+
+  @Test(
+    "A list is read as its writer means it, or refused",
+    arguments: [
+      ("[DE, Österreich, 007, de-AT]", ["DE", "Österreich", "007", "de-AT"]),
+      (#"["New York", 'a; b']"#, ["New York", "a; b"]),
+      ("DE", ["DE"]), ("[DE,\u{a0}FR]", nil), ("[“DE”, “FR”]", nil), ("[DE; FR]", nil), ("DE FR", nil),
+      ("[DE FR, IT]", nil), ("[DE，FR]", nil), ("DE|FR", nil), ("[DE\u{200b}]", nil), ("(DE)", nil),
+    ] as [(String, [String]?)])
+  func lists(text: String, values: [String]?) {
+    let yaml = "tablespaces: {eu: {survive: zone}}\ntables: {t: {by: c, eu: \(text), otherwise: pg_default}}"
+    let read = (try? PlacementFile(yaml: yaml, named: "f"))?.regionalTables.first?.placement
+    #expect(read == values.map { .column("c", values: ["eu": $0], otherwise: "pg_default") })
   }
 
   @Test(
     "An error says where it is",
     arguments: [
       ("", "f is empty"),
-      ("tabels: {}", "f, line 1, column 1: there is no field \"tabels\"; it may be cluster, tablespaces, tables"),
+      (
+        "tabels: {}",
+        "f, line 1, column 1: there is no field \"tabels\"; it may be cluster, tablespaces, tables, databases"
+      ),
       ("cluster: {survive: node}", "f, line 1, column 20: survive must be zone, region or cloud, not \"node\""),
       (
         "cluster: {regions: eu}",
@@ -79,6 +105,14 @@ struct PlacementFileTests {
       (
         "tables: {t: {with: a, by: b}}",
         "f, line 1, column 13: the placement of a table has either by or with, or prefix_of for Redis keys"
+      ),
+      (
+        #"tables: {t: {prefix_of: key, eu: ["cart:*"], otherwise: us}}"#,
+        #"f, line 1, column 13: the prefix "cart:*" is a pattern; write only the beginning of the keys"#
+      ),
+      (
+        #"tables: {"shop\u001fpublic.t": pg_default}"#,
+        "f, line 1, column 10: a table of another database stands under `databases: {NAME: {tables: …}}`"
       ),
       ("tablespaces:\n  pg_x: {survive: zone}", "f, line 2, column 3: names that begin with pg_ are the system's"),
       (

@@ -68,8 +68,8 @@ struct PlacementPlanTests {
         )
       ], tables: [("users", "eu", [2])], shared: [4, 5, 1])
     #expect(try PlacementPlan(status.file, for: status).isDone)
-    let plan = try Self.plan(status.file.yaml, status)
-    #expect(plan.isDone && plan.tables.first?.now == [], "\(status.file.yaml)")
+    let plan = try Self.plan(status.file.yaml(), status)
+    #expect(plan.isDone && plan.tables.first?.now == [], "\(status.file.yaml())")
   }
 
   @Test("A rule in words takes the place of one in blocks, and regions go before the rest is set")
@@ -102,14 +102,15 @@ struct PlacementPlanTests {
     let status = try SampleStatus.document(
       SampleStatus.euAndUS, tablespaces: [("eu", ["survive": "zone", "regions": "eu"])],
       tables: [("users", "eu", [1, 2, 4])])
-    let explanation = try #require(PlacementExplanation(of: "users", in: status))
+    let explanation = try #require(
+      status.relation(named: "users", in: nil).flatMap { PlacementExplanation(of: $0, in: status) })
     #expect(explanation.rule == "3 replicas, at least 1 in *.eu.*; survives the loss of any one zone")
     #expect(explanation.replicas.map(\.role) == ["leader", "follower", "follower"])
     #expect(
       explanation.replicas.map(\.reason) == [
         "at least 1 in *.eu.*", "at least 1 in *.eu.*", "its rule allows no replica here; moves to node 3",
       ])
-    #expect(PlacementExplanation(of: "nothing", in: status) == nil)
+    #expect(status.relation(named: "users", in: "other") == nil)
   }
 
   // MARK: The audit

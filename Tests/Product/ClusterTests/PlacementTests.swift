@@ -48,6 +48,38 @@ extension ClusterTests {
     try connection.execute("DROP TABLESPACE zone_x")
   }
 
+  @Test("`placement apply` places the tables of the database that it is given, and fails where it leaves rows behind")
+  func placementInDatabase() throws {
+    let cluster = try SharedCluster.running()
+    let first = try PostgresConnection(.init(port: cluster.sqlPort))
+    try first.execute("CREATE DATABASE placed_shop")
+    var target = PostgresConnection.Target(port: cluster.sqlPort)
+    target.database = "placed_shop"
+    let shop = try PostgresConnection(target)
+    try shop.execute(
+      "CREATE TABLE a (); CREATE TABLE b (); CREATE TABLE p (k int) PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p DEFAULT"
+    )
+    let file = FileManager.default.temporaryDirectory.appendingPathComponent("apus-placement-\(UUID().uuidString).yaml")
+    defer { try? FileManager.default.removeItem(at: file) }
+    for (text, database, status, said) in [
+      ("tables: {a: shop_x}", "apus", 1, "there is no table a in database apus"),
+      ("tables: {a: shop_x}", "placed_shop", 0, #"ALTER TABLE "public"."a""#),
+      ("databases: {placed_shop: {tables: {b: shop_x}}}", "apus", 0, #"ALTER TABLE "public"."b""#),
+      ("tables: {p: shop_x}", "placed_shop", 1, "name public.p1 too"),
+      ("tables: {a: shop_x, public.a: pg_default}", "placed_shop", 1, "is given twice"),
+    ] {
+      try Data("tablespaces: {shop_x: {survive: zone}}\n\(text)".utf8).write(to: file)
+      let applied = try cluster.apus("placement", "apply", "--no-wait", file.path, "-d", database)
+      #expect(applied.status == status && applied.text.contains(said), "\(text): \(applied.text)")
+    }
+    #expect(
+      try shop.execute("SELECT tablename FROM pg_tables WHERE tablespace = 'shop_x' ORDER BY 1").rows == [["a"], ["b"]])
+    #expect(
+      try cluster.apus("placement", "explain", "b", "-d", "placed_shop").text.contains("placed_shop.public.b lies in"))
+    try first.execute("DROP DATABASE placed_shop WITH (FORCE)")
+    try first.execute("DROP TABLESPACE shop_x")
+  }
+
   @Test("What `placement show` writes brings tables of any name back to their tablespaces")
   func placementOfOddNames() throws {
     let cluster = try SharedCluster.running()

@@ -80,6 +80,22 @@ package enum RowPlacement: Equatable, Sendable {
     }
   }
 
+  /// For a new rule. A pattern would match no key, so all keys would go to the other region.
+  package func requireLiteralPrefixes() throws(SQLError) {
+    guard case .prefix(_, let values, _) = self,
+      let pattern = Self.sorted(values.values.joined()).first(where: { $0.contains("*") || $0.hasSuffix("%") })
+    else { return }
+    throw Self.invalid("the prefix \"\(pattern)\" is a pattern; write only the beginning of the keys")
+  }
+
+  /// Whether one of its fields has values of rows.
+  package func lists(valuesFor field: String) -> Bool {
+    switch self {
+    case .column(_, let values, _), .prefix(_, let values, _): values[field] != nil
+    case .writer, .parent: false
+    }
+  }
+
   /// Nil unless the table is regional.
   package init?(of table: TableDescriptor, in catalog: CatalogSnapshot) {
     guard let rule = table.regionalRule else { return nil }
@@ -119,6 +135,9 @@ package enum RowPlacement: Equatable, Sendable {
   package func statement(for table: String) -> String {
     "ALTER TABLE \(table) SET (\(Self.parameter) = \(SQLText.literal(json)))"
   }
+
+  /// Whether some statements of a dump have a `statement`.
+  package static func isAmong(_ statements: String) -> Bool { statements.contains(" SET (\(parameter) = ") }
 
   /// Those that it names.
   package var tablespaces: [String] {

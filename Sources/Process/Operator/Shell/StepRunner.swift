@@ -36,7 +36,8 @@ struct StepRunner {
       try nodes.execute(statement)
     case .applyPlacement:
       try nodes.run([
-        "placement", "apply", "--no-wait", try nodes.file("placement", Array((spec.placement ?? "").utf8)),
+        "placement", "apply", "--no-wait", "--allow-missing",
+        try nodes.file("placement", Array((spec.placement ?? "").utf8)),
       ])
     case .open:
       // Clients have no service yet, so only an earlier attempt can have filled the cluster.

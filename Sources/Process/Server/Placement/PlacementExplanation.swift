@@ -22,9 +22,8 @@ package struct PlacementExplanation: Sendable {
   /// Why the rule is not satisfied, if no nodes can do that now.
   package var obstacle: String?
 
-  /// - Returns: nil where the cluster has no such table or index.
-  package init?(of name: String, in status: StatusDocument) {
-    guard let table = status.relation(named: name) else { return nil }
+  /// - Returns: nil where the status lacks the rule of the table or index.
+  package init?(of table: StatusDocument.Table, in status: StatusDocument) {
     let placement = status.placement
     guard let rule = placement.rules[table.tablespace] else { return nil }
     let plan = try? PlacementPlan(nil, for: status)

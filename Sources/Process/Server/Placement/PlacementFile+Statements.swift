@@ -15,18 +15,18 @@ extension PlacementFile {
     }
   }
 
-  /// What places tables that have no placement yet. A table may stand before the parent that it follows.
+  /// What places the tables of the cluster's own database that have no placement yet. A table may stand before the parent that it follows.
   package var tableStatements: [Statement] {
     func statements(for name: String, at position: String, _ change: (String, String) -> PlacementChange) -> [Statement]
     {
       let parts = name.split(separator: ".", maxSplits: 1).map(String.init)
       return change(parts.count == 2 ? parts[0] : "public", parts.last ?? name).statements.map { ($0, position) }
     }
-    let moves = tables.flatMap { table in
+    let moves = tables.filter { $0.database == nil }.flatMap { table in
       statements(for: table.name, at: table.position) { .move(schema: $0, table: $1, to: table.tablespace) }
     }
     return moves
-      + regionalTables.flatMap { table in
+      + regionalTables.filter { $0.database == nil }.flatMap { table in
         statements(for: table.name, at: table.position) { .place(schema: $0, table: $1, table.placement) }
       }
   }

@@ -2,8 +2,9 @@ import PlacementRules
 import Schema
 
 extension PlacementFile {
-  /// The file's text. Reading it gives the same rules.
-  package var yaml: String {
+  /// The file's text. Reading it for the same database gives the same rules.
+  /// - Parameter database: that of the command. For any but the cluster's own, the text names the database of each table.
+  package func yaml(for database: String? = nil) -> String {
     var text = ""
     let cluster = tablespaces.first { $0.name == TablespaceDescriptor.clusterName }
     if let cluster { text += "cluster:\n" + Self.rule(cluster, indentation: "  ") }
@@ -12,15 +13,26 @@ extension PlacementFile {
     for tablespace in made {
       text += "  \(Self.scalar(tablespace.name)):\n" + Self.rule(tablespace, indentation: "    ")
     }
-    if !tables.isEmpty || !regionalTables.isEmpty { text += "tables:\n" }
-    for table in tables { text += "  \(Self.scalar(table.name)): \(Self.scalar(table.tablespace))\n" }
-    for table in regionalTables { text += "  \(Self.scalar(table.name)): \(table.placement.json)\n" }
+    let databases = Set(tables.map(\.database) + regionalTables.map(\.database))
+    if database == nil, databases.contains(nil) { text += list(of: nil, indentation: "") }
+    let named = databases.filter { $0 != nil || database != nil }.sorted { $0 ?? "" < $1 ?? "" }
+    if !named.isEmpty { text += "databases:\n" }
+    for other in named {
+      text += "  \(Self.scalar(other ?? DatabaseDescriptor.ownName)):\n" + list(of: other, indentation: "    ")
+    }
     return text.isEmpty ? "{}\n" : text
+  }
+
+  private func list(of database: String?, indentation: String) -> String {
+    let entries =
+      tables.filter { $0.database == database }.map { ($0.name, Self.scalar($0.tablespace)) }
+      + regionalTables.filter { $0.database == database }.map { ($0.name, $0.placement.json) }
+    return "\(indentation)tables:\n" + entries.map { "\(indentation)  \(Self.scalar($0)): \($1)\n" }.joined()
   }
 
   private static func rule(_ tablespace: Tablespace, indentation: String) -> String {
     var lines: [String] = []
-    for option in tablespace.options where !option.name.hasSuffix("replica_placement") {
+    for option in tablespace.options where ["survive", "regions"].contains(option.name) {
       let names = option.value.utf8.split(separator: UInt8(ascii: ",")).map { name in
         scalar(String(decoding: name.drop { $0 == 0x20 }.reversed().drop { $0 == 0x20 }.reversed(), as: UTF8.self))
       }
@@ -31,6 +43,7 @@ extension PlacementFile {
       lines.append("read_replica_placement:")
       lines += replicas(readers.count, readers.blocks).map { "  \($0)" }
     }
+    lines += tablespace.optionsBesideRule.map { "\($0.name): \(scalar($0.value))" }
     return lines.map { "\(indentation)\($0)\n" }.joined()
   }
 

@@ -1,6 +1,8 @@
 import Keys
 import PlacementRules
+import SQL
 import Schema
+import SessionState
 import Values
 import Yams
 
@@ -10,9 +12,12 @@ import Yams
 /// cluster: {survive: zone}              # the rule for what lies in no other tablespace
 /// tablespaces:
 ///   eu: {survive: zone, regions: eu-west-1}
-/// tables:
+/// tables:                               # of the database that the command names
 ///   users: eu
 ///   accounts: {by: country, eu: [DE, FR], otherwise: us}
+/// databases:
+///   shop:
+///     tables: {orders: eu}
 /// ```
 ///
 /// What a file does not name stays as it is.
@@ -24,11 +29,17 @@ package struct PlacementFile: Sendable {
     package var rule: PlacementRule
     /// Where the file has it, for messages.
     package var position = ""
+
+    var optionsBesideRule: [TablespaceOption] {
+      options.filter { TablespaceDescriptor.optionsBesideRule.contains($0.name) }
+    }
   }
 
   package struct Table: Sendable, Equatable {
     /// `schema.table`, or the table alone in schema `public`.
     package var name: String
+    /// Nil for the cluster's own.
+    package var database: String?
     package var tablespace: String
     package var position = ""
   }
@@ -36,6 +47,7 @@ package struct PlacementFile: Sendable {
   package struct RegionalTable: Sendable, Equatable {
     /// As that of a `Table`.
     package var name: String
+    package var database: String?
     package var placement: RowPlacement
     package var position = ""
   }
@@ -50,10 +62,11 @@ package struct PlacementFile: Sendable {
     self.tables = tables
   }
 
+  /// - Parameter database: that of the tables which the file lists under no database.
   /// - Throws: with the file, line and column of what is wrong.
-  package init(yaml text: String, named name: String) throws(ConfigurationError) {
+  package init(yaml text: String, named name: String, database: String? = nil) throws(ConfigurationError) {
     let reader = YAMLReader(name: name)
-    let top = try reader.fields(try reader.root(of: text), ["cluster", "tablespaces", "tables"])
+    let top = try reader.fields(try reader.root(of: text), ["cluster", "tablespaces", "tables", "databases"])
     tablespaces = []
     if let cluster = top["cluster"] {
       tablespaces.append(try reader.tablespace(cluster, named: TablespaceDescriptor.clusterName))
@@ -67,7 +80,24 @@ package struct PlacementFile: Sendable {
       tablespaces.append(try reader.tablespace(value, named: name))
     }
     tables = []
-    for (key, name, value) in try reader.entries(top["tables"]) {
+    try add(top["tables"], of: database, reader)
+    for (_, name, value) in try reader.entries(top["databases"]) {
+      try add(try reader.fields(value, ["tables"])["tables"], of: name, reader)
+    }
+  }
+
+  /// A database as `Table` has it. The cluster's own has several names.
+  package static func database(named name: String?) -> String? {
+    name.flatMap { SessionLimits().databases.contains($0) ? nil : $0 }
+  }
+
+  private mutating func add(_ list: Yams.Node?, of given: String?, _ reader: YAMLReader) throws(ConfigurationError) {
+    let database = Self.database(named: given)
+    for (key, name, value) in try reader.entries(list) {
+      guard !name.prefix(while: { $0 != "." }).contains(DatabaseName.mark) else {
+        throw reader.error(key, "a table of another database stands under `databases: {NAME: {tables: …}}`")
+      }
+      let position = reader.place(of: key)
       let placement = value.mapping == nil ? nil : try reader.placement(ofRows: value)
       let named = placement?.tablespaces ?? [value.scalar?.string ?? ""]
       let known = [TablespaceDescriptor.clusterName, TablespaceDescriptor.referenceName] + tablespaces.map(\.name)
@@ -75,15 +105,20 @@ package struct PlacementFile: Sendable {
         throw reader.error(value, "there is no tablespace \"\(missing)\" in this file")
       }
       if let placement {
-        regionalTables.append(RegionalTable(name: name, placement: placement, position: reader.place(of: key)))
+        regionalTables.append(RegionalTable(name: name, database: database, placement: placement, position: position))
       } else {
-        tables.append(Table(name: name, tablespace: named[0], position: reader.place(of: key)))
+        tables.append(Table(name: name, database: database, tablespace: named[0], position: position))
       }
     }
   }
 }
 
 extension PlacementFile {
+  /// Those that it gives a rule or a table.
+  package var namedTablespaces: Set<String> {
+    Set(tablespaces.map(\.name) + tables.map(\.tablespace) + regionalTables.flatMap(\.placement.tablespaces))
+  }
+
   /// What each rule survives on the nodes of a topology, a line for each.
   /// - Throws: where its nodes cannot keep a rule.
   package func survival(on topology: Topology) throws(ConfigurationError) -> [String] {
@@ -110,14 +145,39 @@ extension PlacementFile {
 extension YAMLReader {
   fileprivate func placement(ofRows node: Yams.Node) throws(ConfigurationError) -> RowPlacement {
     let value = try json(node, keepsTexts: true)
-    do throws(SQLError) { return try RowPlacement(value) } catch { throw self.error(node, error.message) }
+    let placement: RowPlacement
+    do throws(SQLError) {
+      placement = try RowPlacement(value)
+      try placement.requireLiteralPrefixes()
+    } catch { throw self.error(node, error.message) }
+    for (_, name, list) in try entries(node) where placement.lists(valuesFor: name) {
+      for element in list.sequence.map(Array.init) ?? [list] { try requireOneValue(element) }
+    }
+    return placement
+  }
+
+  /// YAML takes a mistyped list for one value. No row would have that value, so all rows would go to the other region.
+  private func requireOneValue(_ node: Yams.Node) throws(ConfigurationError) {
+    guard let scalar = node.scalar, scalar.style != .singleQuoted, scalar.style != .doubleQuoted else { return }
+    let odd = scalar.string.unicodeScalars.first { character in
+      let properties = character.properties
+      let isOfWord = properties.isAlphabetic || properties.numericType != nil || properties.isGraphemeExtend
+      return !isOfWord && !"_-.:@".unicodeScalars.contains(character) || properties.isDefaultIgnorableCodePoint
+    }
+    guard let odd else { return }
+    let kind = odd.properties.name?.lowercased() ?? "control character"
+    throw error(
+      node,
+      "the value `\(scalar.string)` has an unexpected \(kind); "
+        + "write several values as [A, B], and put a value that has this character in straight quotes")
   }
 
   fileprivate func tablespace(
     _ node: Yams.Node, named name: String
   ) throws(ConfigurationError) -> PlacementFile.Tablespace {
     let readers = "read_replica_placement"
-    let fields = try fields(node, ["survive", "regions", "num_replicas", "placement_blocks", readers])
+    let others = TablespaceDescriptor.optionsBesideRule
+    let fields = try fields(node, ["survive", "regions", "num_replicas", "placement_blocks", readers] + others)
     var option: [TablespaceOption]
     var rule: PlacementRule
     if let survive = fields["survive"] {
@@ -135,13 +195,22 @@ extension YAMLReader {
     } else if let regions = fields["regions"] {
       throw error(regions, "regions needs survive beside it, which is zone, region or cloud")
     } else {
-      let value = try json(node)
+      let value = try json(
+        .mapping(.init(node.mapping?.filter { !others.contains($0.key.string ?? "") }.map { ($0.key, $0.value) } ?? []))
+      )
       rule = try placement(node, of: name) { path throws(PlacementFault) in try PlacementRule(value, at: path) }
       option = [TablespaceOption(name: "replica_placement", value: "\(value)")]
     }
     if name == TablespaceDescriptor.referenceName, rule.readers == nil {
       option = TablespaceDescriptor.referenceOptions(votersLike: option, nodeCount: rule.replicaCount)
       rule.readers = .everywhere
+    }
+    for other in others {
+      guard let value = fields[other] else { continue }
+      option.append(TablespaceOption(name: other, value: value.string ?? ""))
+      do throws(SQLError) { _ = try TablespaceDescriptor(id: TableID(0), name: name, options: option) } catch {
+        throw self.error(value, error.message)
+      }
     }
     return PlacementFile.Tablespace(name: name, options: option, rule: rule, position: place(of: node))
   }

@@ -48,10 +48,11 @@ package struct PlacementPlan: Sendable {
   {
     let before = status.placement
     var after = before
+    try file?.requireOnePlaceForEachRow(in: status)
     if let file { try planTablespaces(file, status, &after) }
     var separated: [String: [TabletID]] = [:]
     for wanted in file?.tables ?? [] {
-      guard let table = status.relation(named: wanted.name), table.indexOf == nil else {
+      guard let table = status.relation(named: wanted.name, in: wanted.database), table.indexOf == nil else {
         absentTables.append(wanted)
         continue
       }
@@ -99,7 +100,7 @@ package struct PlacementPlan: Sendable {
       tables.append(
         Survival(
           table: table.qualifiedName,
-          tablespace: file?.tables.last { status.relation(named: $0.name)?.id == table.id }?.tablespace
+          tablespace: file?.tables.last { status.relation(named: $0.name, in: $0.database)?.id == table.id }?.tablespace
             ?? table.tablespace,
           // While voters change, a majority of the old ones and one of the new ones are needed.
           now: now, meanwhile: now.filter(later.contains), afterwards: later))
@@ -120,7 +121,7 @@ package struct PlacementPlan: Sendable {
       }
       after.rules[wanted.name] = wanted.rule
       let old = known.first { $0.name.isSame(as: wanted.name) }
-      if old?.rule == wanted.rule { continue }
+      if let old, old.rule == wanted.rule, wanted.optionsBesideRule.allSatisfy(old.options.contains) { continue }
       rules[wanted.name] = wanted.rule.words
       changes.append(
         old == nil && wanted.name != TablespaceDescriptor.clusterName
@@ -132,10 +133,39 @@ package struct PlacementPlan: Sendable {
   /// Whether the cluster is as the file says, and stays so.
   package var isDone: Bool { changes.isEmpty && moves.isEmpty && separations.isEmpty }
 
+  /// A line for each table of the file that the cluster has not.
+  package var absences: [String] {
+    let all =
+      absentTables.map { ($0.position, $0.name, $0.database) }
+      + regional.absentTables.map { ($0.position, $0.name, $0.database) }
+    return all.map { "\($0): there is no table \($1) in database \($2 ?? DatabaseDescriptor.ownName)" }
+  }
+
   package var bytesToCopy: UInt64 { moves.reduce(0) { $0 + $1.bytesToCopy } }
 }
 
 extension PlacementFile {
+  /// - Throws: where it names a table twice, or a partitioned one without the partitions that would stay behind.
+  fileprivate func requireOnePlaceForEachRow(in status: StatusDocument) throws(ConfigurationError) {
+    let entries: [(name: String, database: String?, tablespace: String?, position: String)] =
+      tables.map { ($0.name, $0.database, $0.tablespace, $0.position) }
+      + regionalTables.map { ($0.name, $0.database, nil, $0.position) }
+    let found = entries.compactMap { entry in status.relation(named: entry.name, in: entry.database).map { ($0, entry) }
+    }
+    var named: Set<UInt32> = []
+    if let (_, twice) = found.first(where: { !named.insert($0.0.id).inserted }) {
+      throw ConfigurationError("\(twice.position): table \(twice.name) is given twice")
+    }
+    let unnamed = status.tables.filter { $0.partitionOf != nil && $0.isRegion != true && !named.contains($0.id) }
+    for (table, entry) in found {
+      guard let tablespace = entry.tablespace,
+        let left = unnamed.first(where: { $0.partitionOf == table.id && !$0.tablespace.isSame(as: tablespace) })
+      else { continue }
+      throw ConfigurationError(
+        "\(entry.position): the rows of \(entry.name) lie in its partitions; name \(left.nameInDatabase) too")
+    }
+  }
+
   /// `pg_reference` as `create_reference_table` makes it, if a table needs it and neither the file nor the cluster has it.
   func impliedTablespaces(beside known: [Tablespace], among places: [Place]) throws(ConfigurationError)
     -> [Tablespace]

@@ -28,13 +28,15 @@ package struct RegionalPlan: Sendable {
     var leaving: [(table: StatusDocument.Table, tablespace: String)] = []
     var wanted: [(table: StatusDocument.Table, given: PlacementFile.RegionalTable)] = []
     for given in file?.tables ?? [] {
-      guard let table = status.relation(named: given.name), afterwards.removeValue(forKey: table.id) != nil else {
+      guard let table = status.relation(named: given.name, in: given.database),
+        afterwards.removeValue(forKey: table.id) != nil
+      else {
         continue
       }
       leaving.append((table, given.tablespace))
     }
     for given in file?.regionalTables ?? [] {
-      guard let table = status.relation(named: given.name), table.indexOf == nil else {
+      guard let table = status.relation(named: given.name, in: given.database), table.indexOf == nil else {
         absentTables.append(given)
         continue
       }

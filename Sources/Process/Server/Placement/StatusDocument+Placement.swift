@@ -42,13 +42,18 @@ extension StatusDocument {
   /// The placement file that describes the cluster as it is.
   package var file: PlacementFile {
     let all = tables.filter { $0.indexOf == nil && $0.isRegion != true }.sorted { $0.qualifiedName < $1.qualifiedName }
+    let placed = Set(all.filter { $0.tablespace != TablespaceDescriptor.clusterName }.map(\.id))
     return PlacementFile(
       tablespaces: ruledTablespaces,
-      tables: all.filter { $0.placement == nil && $0.tablespace != TablespaceDescriptor.clusterName }.map {
-        PlacementFile.Table(name: $0.qualifiedName, tablespace: $0.tablespace)
+      tables: all.filter {
+        $0.placement == nil && (placed.contains($0.id) || $0.partitionOf.map(placed.contains) == true)
+      }.map {
+        PlacementFile.Table(name: $0.nameInDatabase, database: $0.database, tablespace: $0.tablespace)
       },
       regionalTables: all.compactMap { table in
-        table.rowPlacement.map { PlacementFile.RegionalTable(name: table.qualifiedName, placement: $0) }
+        table.rowPlacement.map {
+          PlacementFile.RegionalTable(name: table.nameInDatabase, database: table.database, placement: $0)
+        }
       })
   }
 
@@ -62,17 +67,17 @@ extension StatusDocument {
   }
 
   /// A table or index by its name; its schema may be left out where it is `public`.
-  package func relation(named name: String) -> Table? {
-    tables.first { $0.qualifiedName.isSame(as: name) } ?? tables.first {
-      $0.schema == "public" && $0.name.isSame(as: name)
-    }
-      ?? tables.first { "\($0.schema).\($0.name)".isSame(as: name) }
+  /// - Parameter database: nil for the cluster's own.
+  package func relation(named name: String, in database: String?) -> Table? {
+    func first(where isMeant: (Table) -> Bool) -> Table? { tables.first { isMeant($0) && $0.database == database } }
+    return first { $0.nameInDatabase.isSame(as: name) }
+      ?? first { $0.name.isSame(as: name) && $0.schema.splitAtDatabase.schema == "public" }
+      ?? first { "\($0.schema.splitAtDatabase.schema).\($0.name)".isSame(as: name) }
   }
 
-  /// The names of what has the rows of a table: those of its partitions if it is regional, or else the given one.
-  package func holders(ofTableNamed name: String) -> [String] {
-    guard let table = relation(named: name), table.placement != nil else { return [name] }
-    return tables.filter { $0.partitionOf == table.id }.map(\.qualifiedName)
+  /// What has the rows of a table: its partitions if it is regional, or else the table itself.
+  package func holders(of table: Table) -> [Table] {
+    table.placement == nil ? [table] : tables.filter { $0.partitionOf == table.id }
   }
 
   /// The nodes that vote on the catalog.
@@ -89,6 +94,11 @@ extension StatusDocument {
 
 extension StatusDocument.Table {
   package var qualifiedName: String { Self.qualifiedName(schema, name) }
+
+  /// Nil for the cluster's own.
+  var database: String? { schema.splitAtDatabase.database }
+
+  var nameInDatabase: String { Self.qualifiedName(schema.splitAtDatabase.schema, name) }
 
   var rowPlacement: RowPlacement? { placement.flatMap { try? RowPlacement(JSONValue.parse($0)) } }
 
@@ -116,6 +126,12 @@ extension StatusDocument.ExposedValue {
 }
 
 extension String {
+  /// The name of a schema in the cluster's catalog begins with that of its database.
+  var splitAtDatabase: (database: String?, schema: String) {
+    guard let mark = utf8.firstIndex(of: 0x1f) else { return (nil, self) }
+    return (String(decoding: utf8[..<mark], as: UTF8.self), String(decoding: utf8[mark...].dropFirst(), as: UTF8.self))
+  }
+
   /// Names are equal if their bytes are. `==` takes a letter with a combining mark for the composed one.
   func isSame(as other: String) -> Bool { utf8.elementsEqual(other.utf8) }
 }

@@ -18,7 +18,9 @@ struct RegionalDefiner {
     guard !isReset else {
       throw .unsupported("RESET (\(RowPlacement.parameter))", hint: "Say where the rows go, with SET TABLESPACE.")
     }
-    try await place(table.id, as: try Self.placement(in: options), changes)
+    let placement = try Self.placement(in: options)
+    try placement.requireLiteralPrefixes()
+    try await place(table.id, as: placement, changes)
     try await settle(around: table.id, changes)
   }
 
