@@ -43,7 +43,8 @@ struct JobRun: Sendable {
     await upkeep.node.runtime.loops[0].spawn {
       guard let locked = try? await tables.lock(id), locked.run == run else { return }
       let known = locked.isWhole == true ? .success((try? outcome.get()) ?? "COMMIT") : outcome
-      try? await tables.end(run, of: id, due: isRepeated ? nil : due, known)
+      try? await tables.end(
+        run, of: id, due: isRepeated ? nil : due, known.mapError { tables.storable($0, of: job, in: upkeep.catalog) })
     }.value
     return .ran(began: began, error: error)
   }
@@ -59,7 +60,8 @@ struct JobRun: Sendable {
     let locked = try await tables.lock(id)
     guard locked.run == run else { return .waits }
     let lost = SQLError(.adminShutdown, "server restarted")
-    try await tables.end(run, of: id, due: nil, locked.isWhole == true ? .success("COMMIT") : .failure(lost))
+    let stored = tables.storable(lost, of: job, in: upkeep.catalog)
+    try await tables.end(run, of: id, due: nil, locked.isWhole == true ? .success("COMMIT") : .failure(stored))
     if locked.isWhole != true { upkeep.note(lost, of: "job", named: job.name, in: job.database) }
     return .tidied
   }

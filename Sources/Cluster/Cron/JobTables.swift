@@ -52,6 +52,7 @@ struct Job: Sendable {
 /// The scheduler's statements on the tables of the schema `cron`, in a session of the superuser.
 struct JobTables: Sendable {
   let session: UpkeepSession
+  let database: String
 
   static let applicationName = "pg_cron scheduler"
 
@@ -63,7 +64,7 @@ struct JobTables: Sendable {
     return try await upkeep.withSession(
       of: user, in: database, named: applicationName, settings: settings, number: number, author: .apus
     ) {
-      session throws(SQLError) in try await body(JobTables(session: session))
+      session throws(SQLError) in try await body(JobTables(session: session, database: database))
     }
   }
 
@@ -149,9 +150,17 @@ struct JobTables: Sendable {
     }
   }
 
+  /// An error of a job, as far as the rules of the job's database allow it in these tables.
+  func storable(_ error: SQLError, of job: Job, in catalog: CatalogSnapshot) -> StorableError {
+    func stored(_ database: String) -> String? { Upkeep.ownNames.contains(database) ? nil : database }
+    let schema = stored(database).map { DatabaseName(name: $0).outer(CronObjects.schema) } ?? CronObjects.schema
+    let tables = ["job_progress", "job_run_details"].map { catalog.table(schema: schema, name: $0) }
+    return StorableError(error, of: stored(job.database), for: tables, in: catalog)
+  }
+
   /// Commits the end of a run, whose job is locked.
   /// - Parameter due: nil leaves the due time to another run, if this one has not committed.
-  func end(_ run: Int, of id: Int, due: Int?, _ outcome: Result<String, SQLError>) async throws(SQLError) {
+  func end(_ run: Int, of id: Int, due: Int?, _ outcome: Result<String, StorableError>) async throws(SQLError) {
     let progress: String
     let details: String
     switch outcome {
@@ -159,7 +168,8 @@ struct JobTables: Sendable {
       progress = "failures = 0, error = NULL"
       details = "status = 'succeeded', return_message = \(SQLText.literal(message))"
     case .failure(let error):
-      progress = "failures = failures + 1, error = \(SQLText.literal(error.reported))"
+      let reported = SQLError(error.state, error.message, hint: error.hint).reported
+      progress = "failures = failures + 1, error = \(SQLText.literal(reported))"
       details = "status = 'failed', return_message = \(SQLText.literal("ERROR:  \(error.message.prefix(10_000))"))"
     }
     try await session.run(

@@ -70,7 +70,7 @@ final class ProgressRow {
   }
 
   /// Within a transaction block. The texts are parameters, which neither a log nor `pg_stat_activity` shows.
-  func store(_ error: SQLError, countedAs counter: SubscriptionProgress.Column?) async throws(SQLError) {
+  func store(_ error: StorableError, countedAs counter: SubscriptionProgress.Column?) async throws(SQLError) {
     try await update((["error_time = now()"] + (counter.map { ["\($0.rawValue) = \($0.rawValue) + 1"] } ?? [])).commas)
     let texts = [
       "\(error.message) (\(error.state.code))", [error.detail, error.hint].compactMap(\.self).joined(separator: " "),

@@ -13,6 +13,8 @@ final class Worker {
   private let progress: ProgressRow
 
   private var carefulThrough = StreamPosition(0)
+  /// Of the transaction whose error is about to be stored.
+  private var failedCommit: StreamPosition?
   private var hasFailedCopy = false
   /// Since the last progress.
   private var failureCount = 0
@@ -60,7 +62,10 @@ final class Worker {
       try await follower.run(for: hasFailedCopy ? 5_000 * Self.millisecond : nil) { dataPlane.catalog }
     } catch {
       guard !error.mayPass, let commit = follower.lastCommit, commit >= follower.stored else { throw error }
-      guard commit > carefulThrough else { throw error.about("transaction finished at \(commit)") }
+      guard commit > carefulThrough else {
+        failedCommit = commit
+        throw error
+      }
       // The next attempt finds the transaction that fails, unless only the order of a batch was at fault.
       carefulThrough = commit
     }
@@ -87,22 +92,22 @@ final class Worker {
   private func recover(from failure: SQLError, countedAs counter: SubscriptionProgress.Column, isSilent: Bool = false)
     async
   {
+    let commit = failedCommit.take()
     guard (try? await session.run("ROLLBACK")) != nil, !isSilent, !progress.isLost else { return }
-    var error = failure
-    // A placement rule may forbid storing the values of a row where the error goes.
-    if !dataPlane.catalog.tablespaces.isEmpty, ["22", "23"].contains(error.state.code.prefix(2)) {
-      error.detail = nil
-      if let quote = error.message.firstRange(of: ": \"") { error.message = String(error.message[..<quote.lowerBound]) }
-    }
+    let catalog = dataPlane.catalog
+    var error = StorableError(
+      failure, of: nil, for: [SubscriptionProgress.table(in: catalog)],
+      loggedAt: ProcessID.node(of: context.worker.processID), in: catalog)
+    if let commit { error = error.about("transaction finished at \(commit)") }
     do throws(SQLError) {
       // The owner may have lost its attribute.
       try await session.run("BEGIN; SET LOCAL ROLE NONE")
-      try await progress.store(error, countedAs: error.mayPass ? nil : counter)
+      try await progress.store(error, countedAs: failure.mayPass ? nil : counter)
       try await session.run("COMMIT")
       context.logger.error(
         "a subscription has failed",
         metadata: ["subscription": "\(context.name)", "state": "\(error.state.code)", "reason": "\(error.message)"])
-      guard own.disablesOnError, !error.mayPass else { return }
+      guard own.disablesOnError, !failure.mayPass else { return }
       try await session.run("RESET ROLE")
       try await session.run("ALTER SUBSCRIPTION \(SQLText.quotedIdentifier(context.name)) DISABLE")
     } catch { _ = try? await session.run("ROLLBACK") }

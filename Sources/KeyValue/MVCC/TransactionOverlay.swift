@@ -2,6 +2,7 @@ import Coding
 import DequeModule
 import Keys
 import Schema
+import Storage
 
 /// What one transaction has written to one tablet, not committed, and not spilled into the store: each document in its
 /// last state, with the way back to every statement before.
@@ -231,6 +232,21 @@ package struct TransactionOverlay: Sendable {
       }
     }
     return all
+  }
+
+  /// The keys, in order, of the documents that it has written first and deleted last, where no stream of changes needs their steps.
+  ///
+  /// A stream misses nothing of a new row that has moved on to another key: it sends the arrival as the insert.
+  package mutating func passingKeys() -> [[UInt8]] {
+    if count == entries.count { return [] }
+    return writes().filter { last in
+      guard last.packedRow == nil, var number = latest[HashedKey(last.documentKey)] else { return false }
+      while let previous = entries[number - firstNumber].previous, previous >= firstNumber { number = previous }
+      let first = entries[number - firstNumber].write
+      guard first.packedRow != nil else { return false }
+      guard let steps = first.steps else { return last.steps == nil }
+      return last.fate == .moved && (try? RowStep.all(in: steps, own: []))?.first?.step.isArrival == false
+    }.map(\.documentKey)
   }
 
   /// All documents in key order.

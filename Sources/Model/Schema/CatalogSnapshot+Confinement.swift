@@ -16,11 +16,24 @@ extension PlacementRule {
 extension CatalogSnapshot {
   package var hasConfiningRule: Bool { tablespaces.values.contains(where: \.rule.confines) }
 
-  /// The rules that a relation's rows follow: its own, or those of its partitions.
-  private func rules(of relation: TableDescriptor) -> [PlacementRule] {
+  /// The tablespaces with a rule that a relation's rows lie in: its own, or those of its partitions.
+  private func ruledTablespaces(of relation: TableDescriptor) -> [TablespaceDescriptor] {
     if tablespaces.isEmpty { return [] }
     let holders = isPartitioned(relation) ? partitions(of: relation) : [relation]
-    return holders.filter { $0.partition?.partitioning == nil }.compactMap { tablespaces[$0.tablespace]?.rule }
+    return holders.filter { $0.partition?.partitioning == nil }.compactMap { tablespaces[$0.tablespace] }
+  }
+
+  func rules(of relation: TableDescriptor) -> [PlacementRule] { ruledTablespaces(of: relation).map(\.rule) }
+
+  /// Whether each rule that confines a table allows its `CommonShares` on all nodes.
+  func exportsShares(of table: TableDescriptor) -> Bool {
+    ruledTablespaces(of: table).allSatisfy { !$0.rule.confines || $0.exportsShares }
+  }
+
+  /// Whether rows that belong in any of some tablespaces may lie in another one, on the nodes that there are now.
+  package func mayHold(rowsOf sources: some Sequence<TableID>, in target: TableID) -> Bool {
+    let places = nodes.values.map(\.place).filter { tablespaces[target]?.rule.forbids($0) != true }
+    return !sources.compactMap { tablespaces[$0]?.rule }.contains { places.contains(where: $0.forbids) }
   }
 
   package func isConfined(_ relation: TableDescriptor) -> Bool { rules(of: relation).contains(where: \.confines) }
@@ -31,10 +44,13 @@ extension CatalogSnapshot {
     return nodes.values.filter { node in rules.contains { $0.forbids(node.place) } }.map(\.id).sorted()
   }
 
-  /// Confined tables whose statistics have values. They were analyzed before they got their rule.
+  /// Confined tables whose statistics have values, or shares that are not allowed. They were analyzed under another rule.
   package var tablesWithExposedStatistics: [TableDescriptor] {
     guard hasConfiningRule else { return [] }
-    return statistics.filter(\.value.hasValues).keys.sorted().compactMap { tables[$0] }.filter(isConfined)
+    return statistics.keys.sorted().compactMap { tables[$0] }.filter { table in
+      guard let known = statistics[table.id] else { return false }
+      return known.hasValues && isConfined(table) || known.hasShares && !exportsShares(of: table)
+    }
   }
 
   /// Tablets of confined relations whose lower bound has a whole value (`BoundChoice`), in order.

@@ -49,24 +49,30 @@ extension TableStatistics {
       || columns.contains { $0.key != Self.partitionsID && $0.value.hasValues }
   }
 
-  /// Counts, widths and shares alone.
-  fileprivate func withoutValues(at clusterVersion: UInt32) -> TableStatistics {
-    let keepsShares = clusterVersion >= ClusterVersion.commonShares
+  var hasShares: Bool {
+    expressions.contains { !$0.values.shares.isEmpty || !$0.termShares.isEmpty }
+      || columns.values.contains { !$0.shares.isEmpty }
+  }
+
+  /// Counts and widths alone, or with shares.
+  fileprivate func withoutValues(at clusterVersion: UInt32, keepsShares: Bool) -> TableStatistics {
     func withheld(_ given: ColumnStatistics) -> ColumnStatistics {
       var own = given
-      if keepsShares, given.hasValues { own.shares = CommonShares(values: given.common, rowCount: rowCount) }
+      if given.hasValues { own.shares = CommonShares(values: given.common, rowCount: rowCount) }
+      if !keepsShares { own.shares = CommonShares() }
       own.common = []
       own.bounds = []
       return own
     }
     var bare = TableStatistics(storage: storage, rowCount: rowCount, columns: columns)
     for (id, column) in columns where id != Self.partitionsID { bare.columns[id] = withheld(column) }
-    for var own in expressions where keepsShares {
+    for var own in expressions where clusterVersion >= ClusterVersion.commonShares {
       own.values = withheld(own.values)
       if !own.terms.isEmpty {
         own.termShares = CommonShares(terms: own.terms, rowCount: rowCount)
         own.rareTermFraction = max(own.rareTermFraction, CommonShares.unlistedShare(rowCount: rowCount))
       }
+      if !keepsShares { own.termShares = CommonShares() }
       own.terms = [:]
       bare.expressions.append(own)
     }
@@ -135,7 +141,7 @@ package struct ColumnStatistics: Sendable {
 extension CatalogSnapshot {
   /// As the catalog may store them for this table.
   package func storable(_ statistics: TableStatistics, of table: TableDescriptor) -> TableStatistics {
-    isConfined(table) ? statistics.withoutValues(at: clusterVersion) : statistics
+    isConfined(table) ? statistics.withoutValues(at: clusterVersion, keepsShares: exportsShares(of: table)) : statistics
   }
 
   /// The statistics of a table's rows as they lie now; nil where it was not analyzed.
@@ -211,4 +217,6 @@ extension ClusterVersion {
   package static let derivedStatistics: UInt32 = 13
   /// From here on the statistics of a confined table have `CommonShares`.
   package static let commonShares: UInt32 = 14
+  /// A tablespace may have the option that allows them.
+  package static let exportedShares: UInt32 = 15
 }

@@ -39,7 +39,9 @@ package enum TablespaceChange: Sendable {
       return nil
     case .set(let new):
       // A rule is a text, or is in words: the one that is set takes the place of the other.
-      let names = new.map(\.name).filter { $0 != "read_replica_placement" && $0 != TablespaceDescriptor.backupOption }
+      let names = new.map(\.name).filter {
+        $0 != "read_replica_placement" && !TablespaceDescriptor.optionsBesideRule.contains($0)
+      }
       if names == ["replica_placement"] { options.removeAll { ["survive", "regions"].contains($0.name) } }
       if names.contains("survive"), !names.contains("replica_placement") {
         options.removeAll { $0.name == "replica_placement" }

@@ -22,6 +22,9 @@ package struct TablespaceDescriptor: Sendable, Hashable {
     if let place = backupDestination, !place.hasPrefix("/"), !place.hasPrefix("s3://") {
       throw SQLError(.invalidParameterValue, "\(Self.backupOption) is an absolute directory, or s3://bucket/path")
     }
+    if let text = options.first(where: { $0.name == Self.sharesOption })?.value, Self.flag(text) == nil {
+      throw SQLError(.invalidParameterValue, "invalid value for boolean option \"\(Self.sharesOption)\": \(text)")
+    }
     // Every role can read it.
     if let place = backupDestination, place.hasPrefix("s3://") {
       let halves = place.split(separator: "?", maxSplits: 1)
@@ -41,6 +44,17 @@ package struct TablespaceDescriptor: Sendable, Hashable {
   package var backupDestination: String? { options.first { $0.name == Self.backupOption }?.value }
   package static let backupOption = "backup_destination"
 
+  /// Whether the catalog, which is on every node, may have the `CommonShares` of its tables.
+  package var exportsShares: Bool { options.contains { $0.name == Self.sharesOption && Self.flag($0.value) == true } }
+  package static let sharesOption = "export_common_shares"
+
+  /// Those that say nothing about replicas.
+  package static let optionsBesideRule = [backupOption, sharesOption]
+
+  private static func flag(_ text: String) -> Bool? {
+    if case .bool(let isOn)? = try? TextFormat.parse(text, as: .boolean, now: 0) { isOn } else { nil }
+  }
+
   /// What tables lie in where nothing else is said, as PostgreSQL names and numbers it. Its rule is the cluster's.
   package static let clusterID = TableID(1663)
   package static let clusterName = "pg_default"
@@ -54,7 +68,7 @@ package struct TablespaceDescriptor: Sendable, Hashable {
     -> [TablespaceOption]
   {
     let readers = "read_replica_placement"
-    var options = given.filter { $0.name != readers }
+    var options = given.filter { $0.name != readers && $0.name != sharesOption }
     if regionCount >= 3 {
       options = [TablespaceOption(name: "survive", value: "region")] + options.filter { $0.name == backupOption }
     } else if options.isEmpty {
@@ -77,16 +91,15 @@ package struct TablespaceOption: Sendable, Hashable {
 
 extension PlacementRule {
   fileprivate init(_ options: [TablespaceOption]) throws(SQLError) {
-    let known = [
-      "replica_placement", "read_replica_placement", "survive", "regions", TablespaceDescriptor.backupOption,
-    ]
+    let known =
+      ["replica_placement", "read_replica_placement", "survive", "regions"] + TablespaceDescriptor.optionsBesideRule
     var values: [String: String] = [:]
     for option in options {
       guard known.contains(option.name) else {
         throw SQLError(
           .invalidParameterValue, "unrecognized parameter \"\(option.name)\"",
           hint:
-            "A tablespace has replica_placement, or survive and regions; read_replica_placement; and backup_destination."
+            "A tablespace has replica_placement, or survive and regions; read_replica_placement; backup_destination; and export_common_shares."
         )
       }
       guard values.updateValue(option.value, forKey: option.name) == nil else {

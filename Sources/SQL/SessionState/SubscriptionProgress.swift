@@ -60,9 +60,13 @@ package struct SubscriptionProgress: Sendable {
   private static let name = TableName(schema: "sys", name: "subscription_progress")
   package static let table = "\(name.schema).\(name.name)"
 
+  package static func table(in catalog: CatalogSnapshot) -> TableDescriptor? {
+    catalog.table(schema: name.schema, name: name.name)
+  }
+
   /// Of all subscriptions, as it is committed.
   package static func read(from dataPlane: any DataPlane) async throws(SQLError) -> [TableID: SubscriptionProgress] {
-    guard let table = dataPlane.catalog.table(schema: name.schema, name: name.name) else { return [:] }
+    guard let table = table(in: dataPlane.catalog) else { return [:] }
     let read = table.read(Array(table.columns.indices), of: .ranges([table.wholeRange]), where: nil)
     let batches = try await dataPlane.read(read, deadline: nil)
     var all: [TableID: SubscriptionProgress] = [:]

@@ -61,6 +61,9 @@ struct ConfinementTests {
     try confinedFromTheStart()
     try commonValues()
     try confinedLater()
+    try errorOfAJob()
+    try rowsBeforeTheirRegions()
+    try restore()
     try boundOfAStatement()
   }
 
@@ -105,14 +108,97 @@ struct ConfinementTests {
       INSERT INTO skewed SELECT g, v, ARRAY[v] FROM generate_series(1, 1000) g, md5('skewed' || CASE WHEN g % 100 = 0 THEN g / 100 ELSE 0 END) v
       """, "ANALYZE skewed")
     let client = try PostgresConnection(cluster.targets[0])
+    func estimate(_ condition: String) throws -> Int {
+      let plan = try client.execute("EXPLAIN SELECT * FROM skewed WHERE \(condition)").rows[0][0] ?? ""
+      return plan.firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) } ?? 0
+    }
+    func confirmsGuess() throws -> Bool {
+      try ["v = md5('?')", "tags @> ARRAY[md5('?')]"].contains {
+        try estimate($0.replacing("?", with: "skewed0")) != estimate($0.replacing("?", with: "other"))
+      }
+    }
+    #expect(try !confirmsGuess())
+    try run(on: 1, "ALTER TABLESPACE only_c SET (export_common_shares = on)", "ANALYZE skewed")
     for (condition, rowCounts) in [
       ("v = md5('skewed0')", 980...1_000), ("v = md5('skewed1')", 1...5),
       ("tags @> ARRAY[md5('skewed0')]", 980...1_000), ("tags @> ARRAY[md5('skewed1')]", 1...10),
     ] {
-      let plan = try client.execute("EXPLAIN SELECT * FROM skewed WHERE \(condition)").rows[0][0] ?? ""
-      #expect(rowCounts.contains(plan.firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) } ?? 0), "\(condition): \(plan)")
+      #expect(rowCounts.contains(try estimate(condition)), "\(condition)")
     }
     #expect(try files(with: "skewed", on: 1, 2) == [])
+    try run(on: 1, "ALTER TABLESPACE only_c RESET (export_common_shares)")
+    try Wait.until("the catalog has dropped the shares") { try !confirmsGuess() }
+  }
+
+  private func errorOfAJob() throws {
+    try run(
+      on: 1, "CREATE EXTENSION pg_cron", "SELECT cron.schedule('cast', '1 second', 'SELECT v::int FROM born')",
+      "SELECT cron.schedule('raise', '1 second', 'DO $$ BEGIN RAISE ''%'', min(v) FROM born; END $$')",
+      "SELECT cron.schedule('typo', '1 second', 'TABLE bron')")
+    let client = try PostgresConnection(cluster.targets[0])
+    let messages =
+      "SELECT DISTINCT ON (jobid) return_message FROM cron.job_run_details WHERE status = 'failed' ORDER BY jobid"
+    try Wait.until("each job has failed") { try client.execute(messages).rows.count == 3 }
+    #expect(
+      try client.execute(messages).rows == [
+        ["ERROR:  error 22P02, whose message is withheld"], ["ERROR:  error P0001, whose message is withheld"],
+        [#"ERROR:  relation "bron" does not exist"#],
+      ])
+    try client.execute("SELECT cron.unschedule(jobid) FROM cron.job")
+    #expect(try files(with: "born", on: 1, 2) == [])
+  }
+
+  /// Node 1 writes rows that belong on node 3. They would go to its own tablespace if nothing else decided.
+  private func rowsBeforeTheirRegions() throws {
+    func person(_ number: Int, _ land: String = "'c'") -> String {
+      "INSERT INTO people VALUES (md5('early\(number)'), \(land))"
+    }
+    func letters(_ numbers: String, to person: Int) -> String {
+      "INSERT INTO letters SELECT md5('early' || -g), md5('early\(person)'), repeat('x', 5000) FROM generate_series(\(numbers)) g"
+    }
+    try run(
+      on: 1, "CREATE TABLESPACE only_a WITH \(Self.rule(zones: "a"))",
+      "CREATE TABLE people (name text PRIMARY KEY, land text)",
+      "CREATE TABLE letters (k text PRIMARY KEY, person text REFERENCES people DEFERRABLE, pad text); CREATE INDEX ON letters (person)",
+      #"ALTER TABLE people SET (placement = '{"by": "land", "only_c": "c", "otherwise": "only_a"}')"#,
+      #"ALTER TABLE letters SET (placement = '{"with": "person"}')"#,
+      "WITH made AS (\(person(1))) \(letters("1, 500", to: 1))",
+      "BEGIN; SET CONSTRAINTS ALL DEFERRED; \(letters("501, 502", to: 2)); \(person(2)); COMMIT",
+      "SELECT pg_create_logical_replication_slot('early', 'test_decoding')",
+      "BEGIN; \(person(3, "NULL")); \(letters("503, 503", to: 3)); UPDATE people SET land = 'c' WHERE land IS NULL; COMMIT"
+    )
+    #expect(try files(with: "early", on: 1, 2) == [])
+    let client = try PostgresConnection(cluster.targets[0])
+    #expect(try client.execute("SELECT count(*), apus_check('letters') FROM letters").rows == [["503", "{}"]])
+    try run(on: 1, "SELECT pg_drop_replication_slot('early')")
+    let many = #expect(throws: PostgresError.self) {
+      try run(on: 1, "BEGIN; SET CONSTRAINTS ALL DEFERRED; \(letters("504, 2000", to: 4))")
+    }
+    #expect(many?.report.contains("Insert the parents first") == true)
+    #expect(try files(with: "early", on: 1, 2) == [])
+  }
+
+  private func restore() throws {
+    try run(
+      on: 1, "CREATE DATABASE restored", "CREATE TABLE visits (k int)",
+      #"ALTER TABLE visits SET (placement = '{"by": "writer", "in": ["only_c", "only_a"]}')"#,
+      "INSERT INTO visits VALUES (1)")
+    let dump = cluster.directory.appendingPathComponent("dump").path
+    let tables = ["people", "letters", "visits"]
+    _ = try Program.run(
+      "/usr/bin/pg_dump", ["-f", dump, cluster.targets[0].connectionString] + tables.map { "-t\($0)" })
+    var target = cluster.targets[0]
+    target.database = "restored"
+    func load(_ settings: String) throws -> (refusalCount: Int, rows: [[String?]]) {
+      let text = try Program.run("/usr/bin/psql", ["-X", "-c", settings, "-f", dump, target.connectionString]).text
+      let counts = tables.map { "(SELECT count(*) FROM \($0))" }.joined(separator: ", ")
+      return (
+        text.ranges(of: "in which regions").count, try PostgresConnection(target).execute("SELECT \(counts)").rows
+      )
+    }
+    #expect(try load("RESET ALL") == (2, [["3", "0", "0"]]))
+    #expect(try files(with: "early", on: 1, 2) == [])
+    #expect(try load("DROP TABLE people, letters, visits; SET apus.restore_anywhere = on") == (0, [["3", "503", "1"]]))
   }
 
   private func confinedLater() throws {

@@ -136,7 +136,7 @@ extension TabletLeader {
 
   /// What the transaction has to stage, cut so that no entry of the log gets too large.
   private func piecesToStage(of transaction: OpenTransaction, anchor: TabletID) -> [StagedPiece] {
-    let documents = transaction.overlay.committedWrites()
+    let documents = committedWrites(of: transaction)
     var pieces: [StagedPiece] = []
     var piece = StagedPiece(
       transaction: transaction.id, anchor: anchor, documents: [],
@@ -230,7 +230,7 @@ extension TabletLeader {
     precondition(
       commitTime > commit.after || commit.time != nil, "a commit at \(commitTime), not after \(commit.after)")
     // What was prepared here is resolved as everywhere else.
-    let documents = (commit.time == nil ? known.overlay.committedWrites() : []) + (commit.documents?(commitTime) ?? [])
+    let documents = (commit.time == nil ? committedWrites(of: known) : []) + (commit.documents?(commitTime) ?? [])
     let effect: LoggedEffect =
       commit.participants.isEmpty && commit.time == nil
       ? .write(documents)

@@ -22,6 +22,7 @@ package final class RowInserter: @unchecked Sendable {
   package let isRowByRow: Bool
   /// Whether that holds only where a `BEFORE` trigger runs a statement (`admit(_:storing:)`).
   let mayWaitForTriggers: Bool
+  private let refusesRows: Bool
 
   /// Fires the `BEFORE` triggers of the statement.
   init(_ compiled: CompiledInsert, _ executor: Executor, _ output: WriteOutput) async throws(SQLError) {
@@ -47,6 +48,7 @@ package final class RowInserter: @unchecked Sendable {
     mayWaitForTriggers =
       insert.steps.callsOnlyTriggersBetweenRows && !hasOtherCause && compiled.conflicts == nil && !statement.hasParts
       && table.isStored && !insert.hasCheckOptions
+    refusesRows = executor.restoresBeforePlacing(table)
     self.compiled = compiled
     self.insert = insert
     self.update = update
@@ -79,11 +81,13 @@ package final class RowInserter: @unchecked Sendable {
 
   /// - Returns: nil where a trigger skips the row.
   package func admit(_ row: Row) async throws(SQLError) -> Row? {
-    try await insert.admit(RowChange(old: nil, new: row))?.new
+    if refusesRows { throw .restoreWithoutRegions(of: compiled.table) }
+    return try await insert.admit(RowChange(old: nil, new: row))?.new
   }
 
   /// - Parameter storing: stores the earlier rows, where a trigger could see them.
   func admit(_ row: Row, storing: RowStoring?) async throws(SQLError) -> Row? {
+    if refusesRows { throw .restoreWithoutRegions(of: compiled.table) }
     insert.storeAdmitted = storing
     defer { insert.storeAdmitted = nil }
     return try await insert.admit(RowChange(old: nil, new: row))?.new

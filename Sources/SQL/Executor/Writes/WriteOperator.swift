@@ -3,6 +3,7 @@ import Keys
 import Operations
 import Plan
 import Runtime
+import Schema
 import Values
 
 /// INSERT, UPDATE, DELETE or MERGE under way.
@@ -52,8 +53,16 @@ final class WrittenRows {
   private var write: (any WriteOperator)?
   /// A change cannot go on after an error, so later readers get the same one.
   private var failure: SQLError?
+  let changedTable: TableID
+  /// Whether a caller is waiting for its next rows.
+  private(set) var isRunning = false
 
   init(_ part: CompiledWrites.Part, named name: String, _ executor: Executor) throws(SQLError) {
+    changedTable =
+      switch part {
+      case .insert(let insert): insert.table.id
+      case .change(let change): change.table.id
+      }
     output = WriteOutput("WITH \(name)", executor.limits)
     write = try executor.writeOperator(part, output: output)
   }
@@ -77,6 +86,8 @@ final class WrittenRows {
 
   private func advance() async throws(SQLError) {
     if let failure { throw failure }
+    isRunning = true
+    defer { isRunning = false }
     do throws(SQLError) {
       if try await write?.advance() == false { write = nil }
     } catch {
@@ -84,7 +95,6 @@ final class WrittenRows {
       throw error
     }
   }
-
 }
 
 /// The keys that one command has changed in a table. A command changes a row once.

@@ -93,6 +93,18 @@ package final class WritingStatement: @unchecked Sendable {
     return part.reader
   }
 
+  /// Runs the changes of WITH in one table to their ends. It leaves out those behind a running one, as they may read its rows.
+  /// - Returns: whether they have changed further rows.
+  func completeChanges(of table: TableID) async throws(SQLError) -> Bool {
+    var hasChanged = false
+    for (_, rows) in parts.prefix(while: { !$0.rows.isRunning }) where rows.changedTable == table {
+      let count = rows.changedCount
+      try await rows.complete()
+      if rows.changedCount > count { hasChanged = true }
+    }
+    return hasChanged
+  }
+
   /// Runs the statement in PostgreSQL's order: its body, which pulls rows from the changes of WITH; the rest of these, the last one
   /// first; and then the AFTER events.
   fileprivate func execute(_ plan: PhysicalStatement, _ executor: Executor)
