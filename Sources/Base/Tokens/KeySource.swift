@@ -2,7 +2,7 @@ import CCurl
 import Security
 import Values
 
-/// A file or an HTTPS address with keys: a JSON Web Key Set (RFC 7517), a public key in PEM form, or a shared secret on one line.
+/// A file or an HTTPS address with keys: a JSON Web Key Set (RFC 7517), public keys in PEM form, or a shared secret on one line.
 struct KeySource: Sendable {
   let location: String
 
@@ -23,27 +23,55 @@ struct KeySource: Sendable {
     if text.drop(while: \.isWhitespace).hasPrefix("{") || isRemote {
       keys = try keySet(text)
     } else if text.contains("-----BEGIN") {
-      guard let key = PublicKey(pem: text + "\n").flatMap({ TokenKey(.publicKey($0)) }) else {
-        throw SecurityError("\(location) has no PUBLIC KEY of RSA with 2,048 bits or more, of ECDSA or of Ed25519")
-      }
-      keys = [key]
+      keys = try publicKeys(lines)
     } else {
       guard lines.count == 1, let key = TokenKey(.secret(Array(text.utf8))) else {
         throw SecurityError(
           "\(location) must have a key set, a public key, or one line with a secret of \(TokenKey.secretBytesMin) bytes or more"
         )
       }
-      // As a secret, a public key would let everybody sign.
-      let pem = "-----BEGIN PUBLIC KEY-----\n\(text)\n-----END PUBLIC KEY-----\n"
-      guard !text.contains(where: \.isWhitespace), !text.hasPrefix("["), PublicKey(pem: pem) == nil else {
-        throw SecurityError(
-          "the secret in \(location) has a blank, or is a public key in another form than PEM or a key set")
+      guard !text.contains(where: \.isWhitespace), !text.hasPrefix("[") else {
+        throw SecurityError("the secret in \(location) has a blank, or is a list; a key set is as {\"keys\": […]}")
       }
       keys = [key]
     }
     guard keys.contains(where: \.isSecret) else { return keys }
     guard !isRemote else { throw SecurityError("\(location) publishes a secret") }
+    for case .secret(let secret) in keys.map(\.material) where PublicText.isPublic(secret) {
+      throw SecurityError(
+        "the secret in \(location) is a public key, a certificate, an address or a token, with which everybody could sign;"
+          + " give a public key in PEM form, or in a key set")
+    }
     _ = try SecretFile.require(location, isPrivate: true)
+    return keys
+  }
+
+  /// Reads each block. Words and comments may stand between them (RFC 7468, section 2), but no key of another form.
+  private func publicKeys(_ lines: [String]) throws(SecurityError) -> [TokenKey] {
+    var keys: [TokenKey] = []
+    var block: [String] = []
+    func unusable() -> SecurityError {
+      SecurityError(
+        "block \(keys.count + 1) of \(location) is no PUBLIC KEY of RSA with 2,048 bits or more, of ECDSA or of Ed25519"
+      )
+    }
+    for line in lines.map({ $0.split(whereSeparator: \.isWhitespace).joined(separator: " ") })
+    where !line.hasPrefix("#") {
+      guard !block.isEmpty || line.contains("-----BEGIN") else {
+        guard !line.hasPrefix("{"), line.contains(" ") || line.utf8.count < TokenKey.secretBytesMin else {
+          throw SecurityError("\(location) has another key beside those in PEM form; give each kind a file of its own")
+        }
+        continue
+      }
+      block.append(line)
+      guard line.contains("-----END") else { continue }
+      let pem = exchange(&block, with: []).joined(separator: "\n") + "\n"
+      // OpenSSL would skip a damaged block, and take the next one.
+      guard pem.ranges(of: "-----BEGIN").count == 1, let key = PublicKey(pem: pem).flatMap({ TokenKey(.publicKey($0)) })
+      else { throw unusable() }
+      keys.append(key)
+    }
+    guard block.isEmpty, !keys.isEmpty else { throw unusable() }
     return keys
   }
 
@@ -62,6 +90,7 @@ struct KeySource: Sendable {
   private static func key(_ entry: JSONValue) -> TokenKey? {
     func bytes(_ name: String) -> [UInt8] { entry[name]?.textValue.flatMap { Base64URL.decode($0.utf8) } ?? [] }
     guard entry["use"]?.textValue ?? "sig" == "sig" else { return nil }
+    if case .array(let uses)? = entry["key_ops"], !uses.contains(where: { $0.textValue == "verify" }) { return nil }
     let curve = entry["crv"]?.textValue ?? ""
     let material: TokenKey.Material? =
       switch entry["kty"]?.textValue {

@@ -38,6 +38,7 @@ package final class Token: Sendable {
     guard Self.names(payload["iss"], oneOf: settings.issuers) else { throw .claim("iss") }
     guard Self.names(payload["aud"], oneOf: settings.audiences) else { throw .claim("aud") }
     guard case .string(let role)? = payload[settings.roleClaim] else { throw .claim(settings.roleClaim) }
+    guard Self.isVerified(role, in: payload, claim: settings.roleClaim) else { throw .unverified(role) }
     self.role = role
     self.expiry = expiry
     self.start = start
@@ -71,6 +72,17 @@ package final class Token: Sendable {
     return value
   }
 
+  /// Many providers let a user type any address or number, and mark it as unverified (OpenID Connect Core, sections 5.1 and 5.7).
+  /// Such a provider may also repeat it in another claim. Some write the mark as a string.
+  private static func isVerified(_ role: String, in payload: JSONValue, claim: String) -> Bool {
+    [claim, "email", "phone_number"].allSatisfy { name in
+      guard payload[name]?.textValue?.lowercased() == role.lowercased(), let mark = payload[name + "_verified"] else {
+        return true
+      }
+      return mark.textValue?.lowercased() == "true"
+    }
+  }
+
   private static func names(_ claim: JSONValue?, oneOf wanted: [String]) -> Bool {
     if wanted.isEmpty { return true }
     return switch claim {
@@ -86,6 +98,7 @@ package enum TokenError: Error, Equatable, CustomStringConvertible {
   case noKeys, malformed, unknownKey, signature, expired, early
   case claim(String)
   case role(String)
+  case unverified(String)
   case otherRole(String)
 
   package var description: String {
@@ -98,6 +111,7 @@ package enum TokenError: Error, Equatable, CustomStringConvertible {
     case .expired: "JWT expired"
     case .early: "JWT not yet valid"
     case .claim(let name): "the token's claim \"\(name)\" is missing or not accepted"
+    case .unverified(let name): "the token's issuer has not verified that its bearer is \"\(name)\""
     case .otherRole(let name): "the token is for role \"\(name)\""
     case .role(let name):
       "no token may name role \"\(name)\": that takes a role that is granted to \(TokenSettings.grantee), and is no superuser"

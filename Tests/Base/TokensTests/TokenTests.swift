@@ -96,6 +96,46 @@ struct TokenTests {
     #expect(throws: TokenError.unknownKey) { try verifier.verify(forged) }
   }
 
+  @Test("What is public is no secret, in whichever encoding")
+  func publicTexts() throws {
+    let der = Data(try Key.generate().publicDER)
+    let body = der.base64EncodedString()
+    let pem = Data("-----BEGIN PUBLIC KEY-----\n\(body)\n-----END PUBLIC KEY-----\n".utf8).base64EncodedString()
+    let safe = body.replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
+    for text in [
+      pem, safe, "\"\(body)\"", "KEY=\(body)", der.map { String(format: "%02x", $0) }.joined(),
+      #"{"kty": "oct", "k": "\#(safe)"}"#, "https://login.example/.well-known/jwks.json",
+      try KeyFile(secret.utf8).sign(),
+    ] {
+      let error = #expect(throws: SecurityError.self, "\(text)") { try KeyFile(text.utf8).verifier() }
+      #expect(error?.description.contains("everybody could sign") == true, "\(text)")
+    }
+  }
+
+  @Test("No block of a file in PEM form is left out")
+  func blocks() throws {
+    let body = Data(try Key.generate().publicDER).base64EncodedString()
+    let pem = "-----BEGIN PUBLIC KEY-----\n\(body)\n-----END PUBLIC KEY-----\n"
+    _ = try KeyFile("# today's\n\(pem)The next key\n\(pem)".utf8).verifier(issuers: ["a"])
+    for text in [pem + pem.replacing(body, with: "AAAA"), pem + pem.prefix(60), pem + secret] {
+      #expect(throws: SecurityError.self, "\(text)") { try KeyFile(text.utf8).verifier(issuers: ["a"]) }
+    }
+  }
+
+  @Test("An address that its issuer marks as unverified names no role")
+  func unverified() throws {
+    let file = try KeyFile(secret.utf8)
+    func verify(_ role: String, _ mark: String) throws -> String {
+      let claims = #"{"role": "\#(role)", "email": "ann@a.example", "email_verified": \#(mark), "exp": 2000}"#
+      return try file.verifier().verify(file.sign(claims)).role
+    }
+    for mark in ["false", "\"false\"", "null"] {
+      #expect(throws: TokenError.unverified("ann@a.example")) { try verify("ann@a.example", mark) }
+    }
+    #expect(try verify("ann@a.example", "true") == "ann@a.example")
+    #expect(try verify("authenticated", "false") == "authenticated")
+  }
+
   @Test("A damaged file leaves the earlier key in force, and a new key ends its tokens")
   func rotation() throws {
     let file = try KeyFile(secret.utf8)
