@@ -9,11 +9,16 @@ package struct MediaType: Equatable, Sendable {
   package var kind = Kind.json
   var dropsNulls = false
 
-  /// Takes the first one that Apus can write.
+  /// Of those that Apus can write, it takes the one that the client weighs most (RFC 9110, section 12.5.1).
   package init(accepting header: String?) throws(RestError) {
     guard let header, !header.isEmpty, header != "application/json", header != "*/*" else { return }
-    for choice in header.lowercased().split(separator: ",") {
-      let parts = choice.split(separator: ";").map { $0.filter { $0 != " " } }
+    let choices = header.lowercased().split(separator: ",").map { choice in
+      let parts = choice.split(separator: ";").map { String($0.filter { !$0.isWhitespace }) }
+      let weight = parts.first { $0.hasPrefix("q=") }.flatMap { Double($0.dropFirst(2)) } ?? 1
+      return (parts: parts, weight: weight, exactness: -(parts.first?.count { $0 == "*" } ?? 0))
+    }
+    let wanted = choices.filter { $0.weight > 0 }.sorted { ($0.weight, $0.exactness) > ($1.weight, $1.exactness) }
+    for parts in wanted.map(\.parts) {
       switch parts.first {
       case "application/json", "application/*", "*/*", "application/vnd.pgrst.array+json": kind = .json
       case "application/vnd.pgrst.object+json", "application/vnd.pgrst.object": kind = .object

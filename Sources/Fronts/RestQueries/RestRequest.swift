@@ -37,17 +37,13 @@ package struct RestRequest: Sendable {
       // The filter would hide rows that the function has changed.
       throw .unsupported("max-affected with a filter on the rows of a function")
     }
-    if hasBody { try take(Payload(body, for: shape, usesDefaults: preferences.usesDefaults)) }
-    if method == .post, !target.isFunction { shape.resolution = preferences.resolution }
-  }
-
-  private mutating func take(_ payload: Payload) {
-    shape.groups = []
-    for (place, group) in payload.groups.enumerated() {
-      for name in group.names { shape.spelling.note(name.utf8) }
-      shape.groups.append(Shape.Group(names: group.names, value: place == 0 ? 0 : values.count))
-      if place == 0 { values[0] = group.json[...] } else { values.append(group.json[...]) }
+    if hasBody {
+      let payload = try Payload(body, for: shape, usesDefaults: preferences.usesDefaults)
+      for name in payload.body.names + payload.body.optionalNames { shape.spelling.note(name.utf8) }
+      shape.body = payload.body
+      values[0] = payload.json
     }
+    if method == .post, !target.isFunction { shape.resolution = preferences.resolution }
   }
 }
 

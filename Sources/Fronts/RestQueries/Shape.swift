@@ -1,9 +1,19 @@
 /// All of a request that decides its SQL. An `Int` in it is the place of one of the request's values.
 package struct Shape: Hashable, Sendable {
-  /// Objects of the body that give the same names.
-  struct Group: Hashable, Sendable {
-    var names: [String]
-    var value: Int
+  /// What the body has. Its JSON is the first value.
+  struct Body: Hashable, Sendable {
+    enum Form: Hashable, Sendable {
+      case object
+      /// An array of objects; for a function, of one.
+      case list
+      /// What a function can only take as a whole.
+      case other
+    }
+
+    var form: Form
+    var names: [String] = []
+    /// With `missing=default`, those of the names that only some objects have.
+    var optionalNames: [String] = []
   }
 
   /// An argument of a function in the address. A name may come several times.
@@ -21,7 +31,7 @@ package struct Shape: Hashable, Sendable {
   var arguments: [Argument] = []
   /// The parameter `columns`.
   var columns: [String]?
-  var groups: [Group] = []
+  var body: Body?
   var conflictColumns: [String]?
   var resolution: Preferences.Resolution?
   var counts = false

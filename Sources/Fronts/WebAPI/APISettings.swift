@@ -19,9 +19,14 @@ package struct APISettings: Sendable, Equatable {
 /// The bounds of all that a client can make grow. The manual lists them.
 enum Limits {
   static let bodyBytes = 16 << 20
+  static let headers = 200
   static let answerBytes = 32 << 20
-  /// Of all connections together: requests that have arrived, and output that has not left.
+  /// Of all connections together.
   static let bufferedBytes = 512 << 20
+  /// A body exists so many times: in the buffer that has gathered it, as a parameter, as a value, and in a parser.
+  static let inputCopies = 5
+  /// An answer is in a buffer that doubles as it grows, and then in that of the socket too.
+  static let outputCopies = 3
   /// For a whole request to arrive, and for its answer to be computed and read.
   static let requestSeconds: UInt64 = 60
   static let idleSeconds: UInt64 = 90

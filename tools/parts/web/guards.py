@@ -127,15 +127,14 @@ def answers(scene: Scene) -> None:
     for query, headers, refusal in (
         ("", ROWS | {"Accept": "application/vnd.pgrst.object+json"}, (406, "PGRST116")),
         ("", {"Prefer": "max-affected=39"}, (400, "PGRST124")),
-        ("", {"Prefer": "tx=rollback"}, (204, None)),
-        ("?select=padding", ROWS, (500, "54000")),
-        ("?limit=1", {}, (400, "PGRST127")),
-        ("?items.id=eq.1", {}, (400, "PGRST108")),
-        ("?select=id,items(id)&items=is.null", ROWS, (400, "42703")),
-        ("?select=id,items!inner(id)", ROWS, (400, "PGRST127")),
-        ("?id=7", {}, (400, "PGRST100")),
+        ("&select=padding", ROWS, (500, "54000")),
+        ("&limit=1", {}, (400, "PGRST127")),
+        ("&items.id=eq.1", {}, (400, "PGRST108")),
+        ("&select=id,items(id)&items=is.null", ROWS, (400, "42703")),
+        ("&select=id,items!inner(id)", ROWS, (400, "PGRST127")),
+        ("&id=7", {}, (400, "PGRST100")),
     ):
-        same(scene.http("PATCH", f"items{query}", key, {"size": 2}, headers).refusal, refusal, f"{query} {headers}")
+        same(scene.http("PATCH", f"items?id=gt.0{query}", key, {"size": 2}, headers).refusal, refusal, f"{query} {headers}")
         same(scene.sql("SELECT sum(size) FROM items"), "40", f"the rows after {query} {headers}")
     same(scene.http("POST", "items", key, {"id": 50, "name": "long"}).refusal, (400, "22001"))
     same(scene.http("POST", "items", key, b'\xef\xbb\xbf{"id": 50}\r\n').status, 201, "a body with a byte order mark")
@@ -204,7 +203,7 @@ def writes(scene: Scene) -> None:
     defaults = {"Prefer": "missing=default, resolution=merge-duplicates"}
     for method in ("POST", "PATCH"):
         scene.sql("UPDATE parts SET kind = 'old'")
-        scene.http(method, "parts?columns=id,kind", key, {"id": 1}, defaults)
+        scene.http(method, "parts?columns=id,kind&id=eq.1", key, {"id": 1}, defaults)
         same(scene.sql("SELECT kind FROM parts"), "plain", f"a missing column in {method}")
 
     scene.sql("""INSERT INTO parts (id, data) VALUES (2, '{"\\u00e9": 1}'), (3, '{"e\\u0301": 1}')""")

@@ -41,7 +41,7 @@ def send(scene: Scene, seed: int, count: int) -> None:
             client.sendall(request)
             answer = client.recv(65536)
         require(answer.startswith(b"HTTP/1.1 ") and b'"XX000"' not in answer, f"seed {seed}: {request!r} has got {answer!r}")
-    binding = {"event": "*", "schema": "public", "table": "marks", "filter": "id=in.(1,2),note=like.a*", "select": ["id"]}
+    binding = {"event": "*", "schema": "public", "table": "marks", "filter": "id=in.(1,2),note=like.a%", "select": ["id"]}
     join = {"config": {"postgres_changes": [binding], "since": "0/1000", "broadcast": {"self": True}}, "access_token": token}
     samples = [
         json.dumps(["1", "1", "realtime:a", "phx_join", join]).encode(),

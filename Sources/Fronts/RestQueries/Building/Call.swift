@@ -5,10 +5,15 @@ import Values
 struct Call {
   private let shape: Shape
   private let text: StatementText
-  private let function: FunctionDescriptor
+  private let exposed: ExposedFunction
   private let names: [String]
   /// Whether its only parameter has no name, and takes the whole body.
   private let takesBody: Bool
+
+  private var function: FunctionDescriptor { exposed.definition }
+
+  /// These settings of a function take effect only before its transaction or its statement begins, so its session gets them.
+  private static let hoistedSettings = ["default_transaction_isolation", "statement_timeout"]
 
   init(_ shape: Shape, in text: StatementText) throws(RestError) {
     self.shape = shape
@@ -17,23 +22,25 @@ struct Call {
     guard shape.method == .get || shape.method == .post else {
       throw RestError(405, "PGRST101", "Cannot use the \("\(shape.method)".uppercased()) method on RPC")
     }
-    let names = shape.groups.first?.names ?? shape.arguments.map(\.name)
+    let names = shape.body?.names ?? shape.arguments.map(\.name)
     let all = text.catalog.functions(named: target.name, in: target.schema)
-    var fitting = all.filter { function in
-      names.allSatisfy { name in function.parameters.count { $0.name == name } == 1 }
+    var fitting = all.filter { exposed in
+      let function = exposed.definition
+      return shape.body?.form != .other
+        && names.allSatisfy { name in function.parameters.count { $0.name == name } == 1 }
         && (!names.contains("") || function.parameters.count == 1)
         && function.parameters.allSatisfy { $0.defaultValue != nil || names.contains($0.name) }
     }
     takesBody = fitting.isEmpty && shape.method == .post
     if takesBody {
       fitting = all.filter {
-        $0.parameters.count == 1 && $0.parameters[0].name.isEmpty
-          && [.json, .jsonb].contains($0.parameters[0].type.kind)
+        let parameters = $0.definition.parameters
+        return parameters.count == 1 && parameters[0].name.isEmpty && [.json, .jsonb].contains(parameters[0].type.kind)
       }
     }
     let call =
       "\(target.schema).\(target.name)" + (names.isEmpty ? " without parameters" : "(\(names.joined(separator: ", ")))")
-    guard let function = fitting.first else {
+    guard let exposed = fitting.first else {
       throw RestError(
         404, "PGRST202", "Could not find the function \(call) in the schema cache",
         hint: all.isEmpty ? nil : "Give the arguments by their names, in the address or in one JSON object.")
@@ -43,15 +50,16 @@ struct Call {
         300, "PGRST203", "Could not choose the best candidate function for \(call)",
         hint: "Rename the parameters of these functions, or the functions.")
     }
-    self.function = function
+    self.exposed = exposed
     self.names = names
   }
 
   func source() throws(RestError) -> RestStatement.Source {
     let (arguments, body) = try self.arguments()
-    let call = "\(Relation.sql(schema: text.schema, name: function.name))(\(arguments.joined(separator: ", ")))"
+    let call = exposed.call(arguments)
     var source = RestStatement.Source(isReadOnly: shape.method == .get || function.volatility != .volatile)
-    let rows = text.catalog.rows(of: function, in: text.schema)
+    source.settings = function.traits.settings.filter { Self.hoistedSettings.contains($0.name.lowercased()) }
+    let rows = text.catalog.rows(of: exposed)
     guard rows != nil || function.returnsSet else {
       guard shape.clauses.allSatisfy(\.isOfPage), shape.selection == [.all] else {
         throw RestError(400, "42809", "function \(function.name) returns no rows to filter or to select from")
@@ -78,8 +86,11 @@ struct Call {
       text.catalog.typeName(parameter.type, declared: parameter.declared)
     }
     if takesBody { return (["\(try text.parameter(0))::\(type(of: function.parameters[0]))"], nil) }
+    func object() throws(RestError) -> String {
+      "\(try text.parameter(0))::json" + (shape.body?.form == .list ? " -> 0" : "")
+    }
     if names == [""], shape.method == .post {
-      return (["(\(try text.parameter(0))::json ->> '')::\(type(of: function.parameters[0]))"], nil)
+      return (["(\(try object()) ->> '')::\(type(of: function.parameters[0]))"], nil)
     }
     var arguments: [String] = []
     var definitions: [String] = []
@@ -95,7 +106,7 @@ struct Call {
       arguments.append("\(isVariadic ? "VARIADIC " : "")\(name) => \(value)")
     }
     guard !definitions.isEmpty else { return (arguments, nil) }
-    let record = "pg_catalog.json_to_record(\(try text.parameter(0))::json)"
+    let record = "pg_catalog.json_to_record(\(try object()))"
     return (arguments, "\(record) AS body(\(definitions.joined(separator: ", ")))")
   }
 }

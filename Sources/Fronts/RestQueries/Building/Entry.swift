@@ -25,7 +25,7 @@ final class Entry {
   }
 
   func has(_ name: String) -> Bool {
-    relation.column(named: name) != nil || text.catalog.function(named: name, ofRowOf: relation) != nil
+    relation.column(named: name) != nil || text.catalog.function(named: name, ofRowOf: relation, in: text.schema) != nil
   }
 
   /// - Returns: also its kind of type.
@@ -35,9 +35,9 @@ final class Entry {
     if let stored = relation.column(named: field.name) {
       sql = column(stored.name)
       kind = stored.type.kind
-    } else if let function = text.catalog.function(named: field.name, ofRowOf: relation) {
-      sql = "\(Relation.sql(schema: relation.schema, name: function.name))(\(wholeRow))"
-      kind = function.result.kind
+    } else if let function = text.catalog.function(named: field.name, ofRowOf: relation, in: text.schema) {
+      sql = function.call([wholeRow])
+      kind = function.definition.result.kind
     } else {
       throw relation.missing(column: field.name)
     }

@@ -76,9 +76,9 @@ final class Level {
   private func level(of child: Embedded) throws(RestError) -> Level {
     let target = child.relationship.target
     var source = target.sql
-    if case .function(let name) = child.relationship.link {
+    if case .function(let function) = child.relationship.link {
       let limit = child.relationship.isToOne ? " LIMIT 1" : ""
-      source = "(SELECT * FROM \(name)(\(entry.wholeRow)) AS f\(Self.columnList(of: target))\(limit))"
+      source = "(SELECT * FROM \(function.call([entry.wholeRow])) AS f\(Self.columnList(of: target))\(limit))"
     }
     let level = try Level(target, from: source, child.syntax.selection, child.clauses, in: text)
     func equalities(_ key: Relationship.Key, _ near: Entry, _ far: Entry) -> [String] {

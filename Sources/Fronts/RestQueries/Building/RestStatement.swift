@@ -1,3 +1,5 @@
+import Schema
+
 /// The one SQL statement that the requests of a shape stand for.
 package final class RestStatement: Sendable {
   enum Parameter: Sendable {
@@ -24,6 +26,10 @@ package final class RestStatement: Sendable {
   package let hasCount: Bool
   /// Whether it calls a function or may fire triggers, which can set `response.status` and `response.headers`.
   package let mayChooseResponse: Bool
+  /// What its session has to begin with.
+  package let settings: [RoutineTraits.Setting]
+  /// Whether an error may quote a value that a function has returned, and at the same time roll back what that function has written.
+  package let mayQuoteUndoneResult: Bool
   let labels: [String]
   private let parameters: [Parameter]
 
@@ -33,6 +39,7 @@ package final class RestStatement: Sendable {
     var level: Level?
     var form = Form.rows
     var isReadOnly = false
+    var settings: [RoutineTraits.Setting] = []
     /// The queries of WITH.
     var common: [String] = []
     /// The whole statement, where it needs no query around it.
@@ -57,10 +64,12 @@ package final class RestStatement: Sendable {
     mayChooseResponse = shape.target.isFunction || write?.mayFireTriggers == true
     form = source.form
     isReadOnly = source.isReadOnly
+    settings = source.settings
     guard let level = source.level else {
       sql = source.sql
       labels = source.form == .value ? [shape.target.name] : []
       hasCount = false
+      mayQuoteUndoneResult = false
       parameters = text.parameters
       return
     }
@@ -76,11 +85,12 @@ package final class RestStatement: Sendable {
         "SELECT total.*, page.* FROM (SELECT pg_catalog.count(*) \(all)) AS total"
         + " LEFT JOIN (SELECT true, * FROM (\(query.sql)) AS page) AS page ON true"
     }
-    if let write { source.common = try write.commonQueries(returning: level.entry.readColumns) }
+    if let write { source.common = [try write.commonQuery(returning: level.entry.readColumns)] }
     let common = source.common
     sql = (common.isEmpty ? "" : "WITH \(common.joined(separator: ", ")) ") + query.sql
     labels = query.labels
     hasCount = shape.counts
+    mayQuoteUndoneResult = text.hasCast && !source.isReadOnly
     parameters = text.parameters
   }
 

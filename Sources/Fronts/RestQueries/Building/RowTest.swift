@@ -13,15 +13,23 @@ package struct ChangeFilter: Hashable, Sendable {
   package private(set) var form = Form()
   fileprivate var values: [ArraySlice<UInt8>] = []
 
+  private static let testsMax = 100
+
   package init(_ text: String) throws(RestError) {
-    if text.isEmpty { return }
-    var reader = ConditionReader(values: [], separator: "=")
-    var scanner = Scanner(Array(text.utf8)[...], of: "filter")
+    let bytes = Array(text.utf8)[...].withoutBlanks
+    if bytes.isEmpty { return }
+    var reader = ConditionReader(values: [], dialect: .live)
+    var scanner = Scanner(bytes, of: "filter")
     form.conditions = try reader.list(&scanner)
-    form.spelling.note(text.utf8)
     try scanner.expectEnd()
+    guard columns.count <= Self.testsMax else { throw .limit("a filter has more than \(Self.testsMax) tests") }
+    form.spelling.note(text.utf8)
     values = reader.values
+    byteCount = 3 * text.utf8.count + min(40 * text.utf8.count, 2_000 * columns.count)
   }
+
+  /// An upper bound of its memory. A test has up to 32 steps into JSON, and `values` share the buffer of the text.
+  package private(set) var byteCount = 0
 
   package var isEmpty: Bool { form.conditions.isEmpty }
 
@@ -34,13 +42,11 @@ package final class RowTest: Sendable {
   package let sql: String
   private let parameters: [RestStatement.Parameter]
 
+  /// - Parameter catalog: exposes no schema. Subscribers with other claims share the answer, so a filter must not call a function.
   package init(of table: TableDescriptor, filter: ChangeFilter.Form, in catalog: APICatalog) throws(RestError) {
+    precondition(catalog.exposedSchemas.isEmpty, "a filter could call a function")
     let text = StatementText(catalog: catalog, schema: table.schema)
     let entry = try Entry(catalog.relation(table), in: text, alias: SQLText.quotedIdentifier(GivenRows.alias))
-    // Subscribers with other claims share the answer, so a filter must not call a function that could read these.
-    if let name = filter.conditions.flatMap(\.fieldNames).first(where: { entry.relation.column(named: $0) == nil }) {
-      throw entry.relation.missing(column: name)
-    }
     let number = entry.column(GivenRows.number)
     // `GivenRows` reads the first parameter, and a statement has only those that its text names.
     var sql =

@@ -8,6 +8,8 @@ final class StatementText {
   /// That of the request.
   let schema: String
   private(set) var parameters: [RestStatement.Parameter] = []
+  /// Whether the request casts a value.
+  private(set) var hasCast = false
   private var entryCount = 0
 
   /// A filter on an embedding repeats its query, so the size of the request would not bound the size of the statement.
@@ -52,6 +54,7 @@ final class StatementText {
     guard let type = try? TypeCatalog.named(aliases[lower] ?? lower) else {
       throw RestError(400, "42704", "type \"\(name)\" does not exist", hint: "A request casts only to built-in types.")
     }
+    hasCast = true
     return catalog.typeName(type, declared: nil)
   }
 

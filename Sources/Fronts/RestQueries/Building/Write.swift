@@ -25,7 +25,8 @@ struct Write {
     }
     for clause in shape.clauses {
       guard clause.path.isEmpty, shape.method != .post else {
-        clauses.append(clause)
+        // As in PostgREST, the answer of an insert has all its rows, whatever filters its client has chained to it.
+        if !clause.path.isEmpty || !clause.isFilter { clauses.append(clause) }
         continue
       }
       switch clause.kind {
@@ -36,37 +37,33 @@ struct Write {
         throw .unsupported("limit and offset in PATCH and DELETE", hint: "Use filters, or Prefer: max-affected.")
       }
     }
+    // A client that builds its filters from an empty object must not change all rows. The words are those of Supabase.
+    guard shape.method == .post || !filters.isEmpty else {
+      throw RestError(
+        400, "21000", "\(shape.method == .patch ? "UPDATE" : "DELETE") requires a WHERE clause",
+        hint: "To change all rows, give a filter that all of them pass, such as id=not.is.null.")
+    }
   }
 
   var mayFireTriggers: Bool { relation.object.map { !$0.triggers.isEmpty || !$0.isTable } ?? false }
 
   func source() throws(RestError) -> RestStatement.Source {
-    guard shape.returnsRows || shape.groups.count > 1 else {
+    guard shape.returnsRows else {
       // A filter on an embedding must not look as if it had chosen the rows.
       if let name = clauses.lazy.compactMap(\.path.first).first {
         throw RestError(400, "PGRST108", "'\(name)' is not an embedded resource in this request")
       }
-      return RestStatement.Source(form: .nothing, sql: try statement(of: shape.groups.first, returning: nil))
-    }
-    guard shape.returnsRows else {
-      let common = try commonQueries(returning: []).joined(separator: ", ")
-      return RestStatement.Source(form: .nothing, sql: "WITH \(common) SELECT FROM \(Self.rows)")
+      return RestStatement.Source(form: .nothing, sql: try statement(returning: nil))
     }
     return RestStatement.Source(level: try Level(relation, from: Self.rows, shape.selection, clauses, in: text))
   }
 
   /// - Parameter columns: those that the answer reads. The role may lack the privilege for others.
-  func commonQueries(returning columns: Set<String>) throws(RestError) -> [String] {
-    guard shape.groups.count > 1 else {
-      return ["\(Self.rows) AS (\(try statement(of: shape.groups.first, returning: columns)))"]
-    }
-    var all: [String] = []
-    for group in shape.groups { all.append("part\(all.count) AS (\(try statement(of: group, returning: columns)))") }
-    let union = all.indices.map { "SELECT * FROM part\($0)" }.joined(separator: " UNION ALL ")
-    return all + ["\(Self.rows) AS (\(union))"]
+  func commonQuery(returning columns: Set<String>) throws(RestError) -> String {
+    "\(Self.rows) AS (\(try statement(returning: columns)))"
   }
 
-  private func statement(of group: Shape.Group?, returning read: Set<String>?) throws(RestError) -> String {
+  private func statement(returning read: Set<String>?) throws(RestError) -> String {
     let entry = try Entry(relation, in: text)
     let table = "\(relation.sql) AS \(entry.alias)"
     var returned = ""
@@ -75,23 +72,22 @@ struct Write {
       returned = columns.isEmpty ? "1" : columns.joined(separator: ", ")
     }
     let returning = read == nil ? "" : " RETURNING \(returned)"
-    guard let group else { return "DELETE FROM \(table)\(try condition(on: entry))\(returning)" }
-    let columns = try self.columns(named: group.names)
+    guard let given = shape.body else { return "DELETE FROM \(table)\(try condition(on: entry))\(returning)" }
+    let columns = try self.columns(named: given.names)
     // With `missing=default`, a column that is listed and not given gets its default, also in a row that is there.
     let defaulted = try self.columns(named: shape.columns ?? []).filter { listed in
       !columns.contains { $0.name.utf8.elementsEqual(listed.name.utf8) }
     }
     if shape.method == .post {
       let list = columns.map(\.sql).joined(separator: ", ")
-      return
-        "INSERT INTO \(table) \(columns.isEmpty ? "" : "(\(list))") SELECT \(list) FROM \(try body(group, columns))"
+      return "INSERT INTO \(table) \(columns.isEmpty ? "" : "(\(list))") \(try insertedRows(columns, of: given))"
         + (try conflictClause(updating: columns + defaulted)) + returning
     }
     // SQL has no UPDATE without a column. It changes no row.
     guard !(columns + defaulted).isEmpty else { return "SELECT \(returned) FROM \(table) WHERE false" }
     let assignments = (columns.map { "\($0.sql) = body.\($0.sql)" } + defaulted.map { "\($0.sql) = DEFAULT" }).joined(
       separator: ", ")
-    return "UPDATE \(table) SET \(assignments) FROM \(try body(group, columns))\(try condition(on: entry))\(returning)"
+    return "UPDATE \(table) SET \(assignments) FROM \(try body(columns))\(try condition(on: entry))\(returning)"
   }
 
   private func columns(named names: [String]) throws(RestError) -> [Relation.Column] {
@@ -101,16 +97,39 @@ struct Write {
     }
   }
 
-  private func body(_ group: Shape.Group, _ columns: [Relation.Column]) throws(RestError) -> String {
-    let json = "\(try text.parameter(group.value))::json"
-    guard !columns.isEmpty else { return "pg_catalog.json_array_elements(\(json)) AS body" }
-    let definitions = columns.map { "\($0.sql) \(text.catalog.typeName($0.type, declared: $0.declared))" }
-    return "pg_catalog.json_to_recordset(\(json)) AS body(\(definitions.joined(separator: ", ")))"
+  /// One INSERT takes all objects, so that the rows get their defaults, and appear in the answer, in the order of the body.
+  private func insertedRows(_ columns: [Relation.Column], of given: Shape.Body) throws(RestError) -> String {
+    if given.optionalNames.isEmpty {
+      return "SELECT \(columns.map(\.sql).joined(separator: ", ")) FROM \(try body(columns))"
+    }
+    var items: [String] = []
+    var definitions: [String] = []
+    for column in columns {
+      guard given.optionalNames.contains(where: { $0.utf8.elementsEqual(column.name.utf8) }) else {
+        items.append("body.\(column.sql)")
+        definitions.append(definition(of: column))
+        continue
+      }
+      let member = "pg_catalog.json_object_field(element.value, \(try text.constant(column.name, as: "text")))"
+      items.append("pg_catalog.apus_or_default(\(member) IS NOT NULL, body.\(column.sql))")
+      // A domain may refuse the NULL of a missing member. The INSERT tests the value that the column gets.
+      definitions.append("\(column.sql) \(text.catalog.typeName(column.type, declared: nil))")
+    }
+    return "SELECT \(items.joined(separator: ", ")) FROM pg_catalog.json_array_elements(\(try text.parameter(0))::json)"
+      + " AS element (value), pg_catalog.json_to_record(element.value) AS body(\(definitions.joined(separator: ", ")))"
   }
 
-  private func condition(on entry: Entry) throws(RestError) -> String {
-    filters.isEmpty ? "" : " WHERE " + (try entry.sql(of: .all(filters)))
+  private func body(_ columns: [Relation.Column]) throws(RestError) -> String {
+    let json = "\(try text.parameter(0))::json"
+    guard !columns.isEmpty else { return "pg_catalog.json_array_elements(\(json)) AS body" }
+    return "pg_catalog.json_to_recordset(\(json)) AS body(\(columns.map(definition).joined(separator: ", ")))"
   }
+
+  private func definition(of column: Relation.Column) -> String {
+    "\(column.sql) \(text.catalog.typeName(column.type, declared: column.declared))"
+  }
+
+  private func condition(on entry: Entry) throws(RestError) -> String { " WHERE " + (try entry.sql(of: .all(filters))) }
 
   private func conflictClause(updating columns: [Relation.Column]) throws(RestError) -> String {
     guard let resolution = shape.resolution else { return "" }

@@ -8,10 +8,13 @@ import Values
 /// The tables, views and functions of one database, as requests name them. It checks no privilege: the statement does.
 package struct APICatalog: Sendable {
   package let snapshot: CatalogSnapshot
+  let exposedSchemas: [String]
   private let names: CatalogNames
 
-  package init(_ snapshot: CatalogSnapshot, facts: SessionFacts) {
+  /// - Parameter schemas: those whose functions a statement may call.
+  package init(_ snapshot: CatalogSnapshot, facts: SessionFacts, exposing schemas: [String] = []) {
     self.snapshot = snapshot
+    exposedSchemas = schemas
     names = CatalogNames(catalog: snapshot, searchPath: [], facts: facts)
   }
 
@@ -36,22 +39,9 @@ package struct APICatalog: Sendable {
     return name
   }
 
-  /// Those that a query can call.
-  func functions(named name: String, in schema: String) -> [FunctionDescriptor] {
-    snapshot.tables.objects(.function(named: name)).filter { $0.schema.utf8.elementsEqual(schema.utf8) }
-      .compactMap(\.function).filter { !$0.traits.isProcedure }
-  }
-
-  /// A function that takes a row of a relation, and so serves as a further column or an embedding.
-  func function(named name: String, ofRowOf relation: Relation) -> FunctionDescriptor? {
-    guard let id = relation.object?.id else { return nil }
-    return functions(named: name, in: relation.schema).first {
-      $0.parameters.count == 1 && $0.parameters[0].declared == DeclaredType(id)
-    }
-  }
-
   /// Nil for a function that returns single values.
-  func rows(of function: FunctionDescriptor, in schema: String) -> Relation? {
+  func rows(of exposed: ExposedFunction) -> Relation? {
+    let function = exposed.definition
     if let declared = function.declaredResult, !declared.isArray, function.columns.isEmpty,
       let object = snapshot.tables[declared.id], object.domain == nil, !object.columns.isEmpty
     {
@@ -62,7 +52,7 @@ package struct APICatalog: Sendable {
       Relation.Column(
         name: column.name.isEmpty ? "column\(place + 1)" : column.name, type: column.type, declared: column.declared)
     }
-    return Relation(object: nil, schema: schema, name: function.name, columns: columns)
+    return Relation(object: nil, schema: exposed.schema, name: function.name, columns: columns)
   }
 
   /// The tables whose columns a relation shows, each with the relation's names for them. A view has the keys of these tables.

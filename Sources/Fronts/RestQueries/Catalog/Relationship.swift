@@ -17,8 +17,8 @@ struct Relationship {
     case toChildren(Key)
     /// A junction table has foreign keys to both, within its primary key. It is the far side of both keys.
     case through(Relation, fromRow: Key, fromTarget: Key)
-    /// A function of the row around them, as SQL names it.
-    case function(String)
+    /// A function of the row around them.
+    case function(ExposedFunction)
   }
 
   var target: Relation
@@ -63,12 +63,9 @@ struct RelationshipSearch {
 
   /// - Parameter schema: that of the request. No embedding leaves it.
   func find(_ name: String, hint: String?, in schema: String) throws(RestError) -> Relationship {
-    if let function = catalog.function(named: name, ofRowOf: origin),
-      let rows = catalog.rows(of: function, in: origin.schema)
-    {
-      let hasOneRow = !function.returnsSet || function.traits.hints.contains { $0.name == "rows" && $0.value == "1" }
-      return Relationship(
-        target: rows, link: .function(Relation.sql(schema: origin.schema, name: function.name)), isToOne: hasOneRow)
+    if let exposed = catalog.function(named: name, ofRowOf: origin, in: schema), let rows = catalog.rows(of: exposed) {
+      let hasOneRow = !exposed.definition.returnsSet || exposed.definition.traits.hint("rows") == "1"
+      return Relationship(target: rows, link: .function(exposed), isToOne: hasOneRow)
     }
     var found = catalog.relation(schema: schema, name: name).map { relationships(to: $0, hint: hint) } ?? []
     if found.isEmpty { found = relationships(byKey: name, in: schema).filter { hint.map($0.answers) ?? true } }

@@ -6,6 +6,7 @@ struct ClauseReader {
   private var arguments: [(name: String, values: [ArraySlice<UInt8>])] = []
   private var limit: Int?
   private var offset: Int?
+  private var seen: [String] = []
 
   init(values: [ArraySlice<UInt8>], takesArguments: Bool) {
     conditions = ConditionReader(values: values)
@@ -31,8 +32,7 @@ struct ClauseReader {
     try scanner.expectEnd()
     let value = parameter.value
     shape.spelling.note(parameter.name)
-    // A column may have the name of a reserved parameter.
-    let isReserved = !isQuoted && field.path.isEmpty && Self.reserved.contains(name) && !ConditionReader.isFilter(value)
+    let isReserved = !isQuoted && field.path.isEmpty && Self.isReserved(name, with: value)
     guard isReserved else {
       if takesArguments, path.isEmpty, field.path.isEmpty, !ConditionReader.isFilter(value) {
         return add(argument: name, value)
@@ -40,6 +40,10 @@ struct ClauseReader {
       return shape.clauses.append(Clause(path: path, kind: .filter(try conditions.filter(on: field, value))))
     }
     shape.spelling.note(value)
+    if path.isEmpty, Self.single.contains(name) {
+      if seen.contains(name) { return }
+      seen.append(name)
+    }
     switch (name, path.isEmpty) {
     case ("select", true): shape.selection = try SelectionReader.selection(value)
     // Clients send an empty list with a body that has no names.
@@ -69,6 +73,16 @@ struct ClauseReader {
   }
 
   private static let reserved = ["select", "order", "limit", "offset", "and", "or", "columns", "on_conflict", "apikey"]
+  /// Where one of these comes twice, the first counts, as in PostgREST.
+  private static let single = ["select", "columns", "on_conflict"]
+
+  /// A column may have the name of a reserved parameter, and a column or an embedding that of an operator.
+  private static func isReserved(_ name: String, with value: ArraySlice<UInt8>) -> Bool {
+    guard reserved.contains(name) else { return false }
+    guard ConditionReader.isFilter(value) else { return true }
+    return name == "select" && (try? SelectionReader.selection(value)) != nil
+      || name == "order" && (try? SelectionReader.orderings(value)) != nil
+  }
 
   private mutating func add(argument name: String, _ value: ArraySlice<UInt8>) {
     guard let place = arguments.firstIndex(where: { $0.name == name }) else { return arguments.append((name, [value])) }

@@ -1,8 +1,16 @@
 /// Reads filters, and keeps their values apart.
 struct ConditionReader {
   var values: [ArraySlice<UInt8>]
-  /// Between the field and the operator of a condition in a list.
-  var separator: StaticString = "."
+  var dialect = Dialect.rest
+
+  enum Dialect {
+    case rest
+    /// That of Supabase's live changes. An `=` follows the field, and a value ends at a comma outside of its parentheses.
+    case live
+  }
+
+  /// Where a test stands, which decides where its value ends.
+  private enum Place { case alone, inList, inLiveList }
 
   private static let operators = [
     "eq": "=", "neq": "<>", "gt": ">", "gte": ">=", "lt": "<", "lte": "<=", "like": "LIKE", "ilike": "ILIKE",
@@ -32,7 +40,7 @@ struct ConditionReader {
   /// A parameter's value, as `not.eq.7`.
   mutating func filter(on field: Field, _ text: ArraySlice<UInt8>) throws(RestError) -> Condition {
     var scanner = Scanner(text, of: "filter")
-    let condition = try test(of: field, &scanner, isInList: false)
+    let condition = try test(of: field, &scanner, .alone)
     try scanner.expectEnd()
     return condition
   }
@@ -68,11 +76,11 @@ struct ConditionReader {
       }
     }
     let field = try scanner.field()
-    try scanner.expect(separator)
-    return try test(of: field, &scanner, isInList: true)
+    try scanner.expect(dialect == .live ? "=" : ".")
+    return try test(of: field, &scanner, dialect == .live && depth == 1 ? .inLiveList : .inList)
   }
 
-  private mutating func test(of field: Field, _ scanner: inout Scanner, isInList: Bool) throws(RestError) -> Condition {
+  private mutating func test(of field: Field, _ scanner: inout Scanner, _ place: Place) throws(RestError) -> Condition {
     let isNegated = scanner.take("not.")
     let start = scanner
     let name = String(decoding: scanner.take(upTo: ".("), as: UTF8.self)
@@ -80,9 +88,8 @@ struct ConditionReader {
     if let symbol = Self.operators[name] {
       let quantifier = scanner.take("(any)") ? "ANY" : scanner.take("(all)") ? "ALL" : nil
       try scanner.expect(".")
-      var value = Self.value(&scanner, isInList: isInList)
-      // A star needs no escape in an address.
-      if symbol.hasSuffix("LIKE") { value = value.map { $0 == UInt8(ascii: "*") ? UInt8(ascii: "%") : $0 }[...] }
+      var value = Self.value(&scanner, place)
+      if symbol.hasSuffix("LIKE") { value = try pattern(value) }
       test = .compare(symbol, quantifier: quantifier, add(value))
     } else if let function = Self.searches[name] {
       var configuration: Int?
@@ -91,14 +98,16 @@ struct ConditionReader {
         try scanner.expect(")")
       }
       try scanner.expect(".")
-      test = .search(function, configuration: configuration, add(Self.value(&scanner, isInList: isInList)))
+      test = .search(function, configuration: configuration, add(Self.value(&scanner, place)))
     } else if name == "in" {
       try scanner.expect(".")
-      test = .compare("=", quantifier: "ANY", add(Self.array(of: try Self.elements(&scanner))))
+      let array = place == .inLiveList ? try Self.liveArray(&scanner) : Self.array(of: try Self.elements(&scanner))
+      test = .compare("=", quantifier: "ANY", add(array))
     } else if name == "is" {
       try scanner.expect(".")
       let word = scanner
-      guard let truth = Self.truths[String(decoding: scanner.take(upTo: ",)"), as: UTF8.self).lowercased()] else {
+      let text = String(decoding: scanner.take(upTo: ",)").withoutBlanks, as: UTF8.self)
+      guard let truth = Self.truths[text.lowercased()] else {
         throw word.failure(expecting: "null, not_null, true, false or unknown")
       }
       test = .is(truth)
@@ -108,17 +117,75 @@ struct ConditionReader {
     return isNegated ? .not(.test(field, test)) : .test(field, test)
   }
 
-  /// Outside of a list, quotes belong to the value.
-  private static func value(_ scanner: inout Scanner, isInList: Bool) -> ArraySlice<UInt8> {
-    guard isInList else { return scanner.take { _ in true } }
-    var ahead = scanner
-    guard ahead.take("{") else { return element(&scanner) }
-    while !ahead.isAtEnd, !ahead.sees("}") {
-      if ahead.quoted() == nil, ahead.take(upTo: "\"}").isEmpty { return element(&scanner) }
+  /// In REST a star stands for `%`, which needs an escape in an address. In Supabase's live filters it stands for itself.
+  private func pattern(_ value: ArraySlice<UInt8>) throws(RestError) -> ArraySlice<UInt8> {
+    let star = UInt8(ascii: "*")
+    guard dialect == .live else { return value.map { $0 == star ? UInt8(ascii: "%") : $0 }[...] }
+    var rest = value
+    while let byte = rest.popFirst() {
+      if byte == UInt8(ascii: "\\") { rest = rest.dropFirst() }
+      guard byte == star else { continue }
+      throw RestError(
+        400, "PGRST100", "a * in a pattern is ambiguous", hint: "Write % for any text, and \\* for a star.")
     }
-    guard ahead.take("}") else { return element(&scanner) }
-    defer { scanner = ahead }
-    return scanner.rest[..<ahead.rest.startIndex]
+    return value
+  }
+
+  /// Outside of a list, quotes belong to the value.
+  private static func value(_ scanner: inout Scanner, _ place: Place) -> ArraySlice<UInt8> {
+    if place == .alone { return scanner.take { _ in true } }
+    if let array = braced(scanner), place == .inList || array.end.isAtEnd || array.end.sees(",") {
+      scanner = array.end
+      return array.text
+    }
+    guard place == .inLiveList else { return element(&scanner) }
+    let text = liveValue(&scanner)
+    var inner = Scanner(text, of: "value")
+    if let plain = inner.quoted(), inner.isAtEnd { return plain }
+    return text
+  }
+
+  /// The array in braces that comes next, and the scanner behind it.
+  private static func braced(_ scanner: Scanner) -> (text: ArraySlice<UInt8>, end: Scanner)? {
+    var ahead = scanner
+    guard ahead.take("{") else { return nil }
+    while !ahead.isAtEnd, !ahead.sees("}") {
+      if ahead.quoted() == nil, ahead.take(upTo: "\"}").isEmpty { return nil }
+    }
+    return ahead.take("}") ? (scanner.rest[..<ahead.rest.startIndex], ahead) : nil
+  }
+
+  /// Up to a comma outside of parentheses and quotes. A quote counts at the start, and behind a dot, a comma or a `(`.
+  private static func liveValue(_ scanner: inout Scanner) -> ArraySlice<UInt8> {
+    var depth = 0
+    var previous = UInt8(ascii: ".")
+    var isQuoted = false
+    var isEscaped = false
+    let text = scanner.take { byte in
+      defer { previous = byte }
+      switch (Unicode.Scalar(byte), isQuoted) {
+      case _ where isEscaped: isEscaped = false
+      case ("\\", true): isEscaped = true
+      case ("\"", _): isQuoted = !isQuoted && ".,(".utf8.contains(previous)
+      case ("(", false): depth += 1
+      case (")", false): depth = max(0, depth - 1)
+      case (",", false): return depth > 0
+      default: break
+      }
+      return true
+    }
+    // Blanks in front belong to the value.
+    return text[..<(text.withoutBlanks.isEmpty ? text.startIndex : text.withoutBlanks.endIndex)]
+  }
+
+  /// Supabase reads the list of `in` as an array of SQL, so blanks around an element do not count.
+  private static func liveArray(_ scanner: inout Scanner) throws(RestError) -> ArraySlice<UInt8> {
+    let start = scanner
+    let text = liveValue(&scanner).withoutBlanks
+    guard text.count >= 2, text.first == UInt8(ascii: "("), text.last == UInt8(ascii: ")") else {
+      throw start.failure(expecting: "a list in parentheses")
+    }
+    return [UInt8(ascii: "{")] + text.dropFirst().dropLast() + [UInt8(ascii: "}")]
   }
 
   private static func element(_ scanner: inout Scanner) -> ArraySlice<UInt8> {

@@ -1,80 +1,95 @@
 import Values
 
-/// The body of a write or a call, as JSON for `json_to_recordset`.
+/// The body of a write or a call. It reads the text of one object at a time, as a tree of the whole would take thirty times its size.
 struct Payload {
-  struct Group {
-    var names: [String]
-    /// An array of objects. A call has its body as it came.
-    var json: [UInt8]
-  }
+  /// For a write, an array of objects. A call has its body as it came.
+  private(set) var json: ArraySlice<UInt8>
+  private(set) var body = Shape.Body(form: .list)
 
-  /// Each needs an INSERT of its own, where a missing name stands for the default.
-  private(set) var groups: [Group] = []
-
-  private static let groupsMax = 64
   /// As many as a table has columns.
   private static let namesMax = 1_600
 
-  init(_ body: [UInt8], for shape: Shape, usesDefaults: Bool) throws(RestError) {
-    var bytes = body.starts(with: [0xef, 0xbb, 0xbf]) ? Array(body.dropFirst(3)) : body
-    if bytes.isEmpty, shape.target.isFunction { bytes = Array("{}".utf8) }
-    let document: JSONValue
-    do { document = try JSONValue.parse(utf8: bytes) } catch {
+  init(_ bytes: [UInt8], for shape: Shape, usesDefaults: Bool) throws(RestError) {
+    json = bytes.dropFirst(bytes.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0)
+    if json.isEmpty, shape.target.isFunction { json = Array("{}".utf8)[...] }
+    guard let text = String(validating: json, as: UTF8.self) else {
+      throw RestError(400, "PGRST102", "Empty or invalid json", details: "The body is not UTF-8.")
+    }
+    do throws(SQLError) {
+      try JSONText.validate(text)
+      if shape.target.isFunction {
+        try readArguments(text, listed: shape.columns)
+      } else {
+        try readRows(text, for: shape, usesDefaults: usesDefaults)
+      }
+    } catch {
+      if error.state == .programLimitExceeded { throw .limit(error.message) }
+      if error.state == .outOfMemory { throw RestError(error) }
+      if error.state == .invalidParameterValue { throw RestError(400, "PGRST102", error.message) }
       throw RestError(400, "PGRST102", "Empty or invalid json", details: error.detail ?? error.message)
     }
-    if shape.target.isFunction {
-      groups = [Group(names: try Self.names(of: document, unless: shape.columns), json: bytes)]
-      return
-    }
-    var objects = [document]
-    if case .array(let elements) = document {
-      objects = elements
-    } else {
-      bytes = [UInt8(ascii: "[")] + bytes + [UInt8(ascii: "]")]
-    }
-    guard objects.allSatisfy({ if case .object = $0 { true } else { false } }) else {
-      throw RestError(400, "PGRST102", "the body must be an object, or an array of objects")
-    }
-    guard shape.method != .patch || objects.count == 1 else {
-      throw RestError(400, "PGRST102", "the body of PATCH must be one object")
-    }
-    let names = try Self.names(of: objects.first ?? .null, unless: shape.columns)
-    if shape.columns == nil {
-      for object in objects where try Self.names(of: object) != names {
-        throw RestError(400, "PGRST102", "All object keys must match")
-      }
-    }
-    groups = [Group(names: names, json: bytes)]
-    if usesDefaults, shape.columns != nil, !objects.isEmpty { try divide(objects, names) }
   }
 
-  /// In order, and each once.
-  private static func names(of value: JSONValue, unless listed: [String]? = nil) throws(RestError) -> [String] {
-    if let listed { return distinct(listed) }
-    guard case .object(let members) = value else { return [] }
-    guard members.count <= namesMax else { throw .limit("an object of the body has more than \(namesMax) names") }
-    return distinct(members.map(\.name))
+  private mutating func readArguments(_ text: String, listed: [String]?) throws(SQLError) {
+    var first: String?
+    var count = 0
+    let isArray = try JSONText.forEachElement(of: text) { element in
+      first = first ?? element
+      count += 1
+    }
+    if isArray && count == 0 || JSONText.typeName(of: text) == "null" { return }
+    guard count <= 1, let names = try Self.names(of: first ?? text) else {
+      body.form = .other
+      return
+    }
+    body = Shape.Body(form: isArray ? .list : .object, names: listed.map(Self.distinct) ?? names)
+  }
+
+  private mutating func readRows(_ text: String, for shape: Shape, usesDefaults: Bool) throws(SQLError) {
+    let listed = shape.columns.map(Self.distinct)
+    let places = Dictionary(uniqueKeysWithValues: (listed ?? []).enumerated().map { (Array($1.utf8), $0) })
+    var counts = [Int](repeating: 0, count: places.count)
+    var first: [String]?
+    var objectCount = 0
+    func read(_ object: String) throws(SQLError) {
+      guard let names = try Self.names(of: object) else {
+        throw SQLError(.invalidParameterValue, "the body must be an object, or an array of objects")
+      }
+      first = first ?? names
+      objectCount += 1
+      guard listed != nil || names == first else {
+        throw SQLError(.invalidParameterValue, "All object keys must match")
+      }
+      guard usesDefaults else { return }
+      for name in names { if let place = places[Array(name.utf8)] { counts[place] += 1 } }
+    }
+    if try !JSONText.forEachElement(of: text, read) {
+      try read(text)
+      json = [UInt8(ascii: "[")] + json + [UInt8(ascii: "]")]
+    }
+    guard shape.method != .patch || objectCount == 1 else {
+      throw SQLError(.invalidParameterValue, "the body of PATCH must be one object")
+    }
+    body.names = listed ?? first ?? []
+    guard usesDefaults, let listed, objectCount > 0 else { return }
+    body.names = zip(listed, counts).filter { $1 > 0 }.map(\.0)
+    body.optionalNames = zip(listed, counts).filter { (1..<objectCount).contains($1) }.map(\.0)
+  }
+
+  /// In order, and each once. Nil for a value that is no object.
+  private static func names(of object: String) throws(SQLError) -> [String]? {
+    var names: [String] = []
+    let isObject = try JSONText.forEachMember(of: object) { name, _ throws(SQLError) in
+      guard names.count < namesMax else {
+        throw SQLError(.programLimitExceeded, "an object of the body has more than \(namesMax) names")
+      }
+      names.append(name)
+    }
+    return isObject ? distinct(names) : nil
   }
 
   private static func distinct(_ names: [String]) -> [String] {
     let sorted = names.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     return sorted.indices.filter { $0 == 0 || !sorted[$0].utf8.elementsEqual(sorted[$0 - 1].utf8) }.map { sorted[$0] }
-  }
-
-  private mutating func divide(_ objects: [JSONValue], _ wanted: [String]) throws(RestError) {
-    var parts: [(names: [String], objects: [JSONValue])] = []
-    let allowed = Set(wanted)
-    for object in objects {
-      let names = try Self.names(of: object).filter(allowed.contains)
-      if let place = parts.firstIndex(where: { $0.names == names }) {
-        parts[place].objects.append(object)
-        continue
-      }
-      guard parts.count < Self.groupsMax else {
-        throw .limit("with missing=default, the objects have more than \(Self.groupsMax) different sets of names")
-      }
-      parts.append((names, [object]))
-    }
-    groups = parts.map { Group(names: $0.names, json: Array(JSONValue.array($0.objects).description.utf8)) }
   }
 }

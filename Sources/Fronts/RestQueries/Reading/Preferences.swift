@@ -5,7 +5,6 @@ package struct Preferences: Sendable {
   package private(set) var wantsRows = false
   /// A planned or estimated count is exact, too.
   package private(set) var counts = false
-  package private(set) var rollsBack = false
   package private(set) var timeZone: String?
   package private(set) var affectedMax: Int?
   private(set) var resolution: Resolution?
@@ -20,6 +19,8 @@ package struct Preferences: Sendable {
     var unknown: [String] = []
     for part in headers.flatMap({ $0.split(separator: ",") }) {
       let item = part.filter { $0 != " " && $0 != "\t" }
+      // Of several values for one preference, the first counts.
+      if applied.contains(where: { $0.prefix { $0 != "=" } == item.prefix { $0 != "=" } }) { continue }
       if try take(item) { applied.append(item) } else if !item.isEmpty { unknown.append(item) }
     }
     guard applied.contains("handling=strict"), !unknown.isEmpty else { return }
@@ -38,7 +39,9 @@ package struct Preferences: Sendable {
     case ("resolution", "merge-duplicates"): resolution = .merge
     case ("resolution", "ignore-duplicates"): resolution = .ignore
     case ("missing", "default"): usesDefaults = true
-    case ("tx", "rollback"): rollsBack = true
+    case ("tx", "rollback"):
+      // The caller would keep a function's answer, and undo what the function has charged or counted for it.
+      throw .unsupported(item, hint: "Try a write in a branch of the database, or in a transaction of SQL.")
     case ("timezone", let name): timeZone = name
     case ("max-affected", let text):
       guard let count = Int(text), count >= 0 else { throw RestError(400, "PGRST122", "max-affected must be a count") }

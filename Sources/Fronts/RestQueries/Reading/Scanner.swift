@@ -39,7 +39,7 @@ struct Scanner {
     stops.withUTF8Buffer { stops in take { !stops.contains($0) } }
   }
 
-  mutating func skipBlanks() { _ = take { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") || $0 == 10 } }
+  mutating func skipBlanks() { _ = take(while: \.isBlank) }
 
   /// A text in double quotes, in which a backslash escapes any byte. Takes nothing where there is none.
   mutating func quoted() -> ArraySlice<UInt8>? {
@@ -94,9 +94,9 @@ struct Scanner {
       }
       let start = rest
       repeat { _ = take(upTo: "(-:.,>)=") } while !sees("->") && take("-")
-      let key = String(decoding: start[..<rest.startIndex], as: UTF8.self)
+      let key = String(decoding: start[..<rest.startIndex].withoutBlanks, as: UTF8.self)
       guard !key.isEmpty else { throw failure(expecting: "a key or an index") }
-      field.path.append(Field.Step(yieldsText: yieldsText, key: key, isIndex: Int32(key) != nil))
+      field.path.append(Field.Step(yieldsText: yieldsText, key: key, isIndex: Int32(key) != nil && key.first != "+"))
     }
     return field
   }
@@ -119,5 +119,18 @@ struct Scanner {
     return RestError(
       400, "PGRST100", "failed to parse \(subject) (\(String(decoding: whole.prefix(200), as: UTF8.self)))",
       details: "Expected \(wanted) at byte \(rest.startIndex - whole.startIndex + 1), and found \(found).")
+  }
+}
+
+extension UInt8 {
+  fileprivate var isBlank: Bool { self == UInt8(ascii: " ") || (9...13).contains(self) }
+}
+
+extension ArraySlice<UInt8> {
+  /// Without the blanks at both ends.
+  var withoutBlanks: ArraySlice<UInt8> {
+    var text = drop(while: \.isBlank)
+    while text.last?.isBlank == true { text.removeLast() }
+    return text
   }
 }

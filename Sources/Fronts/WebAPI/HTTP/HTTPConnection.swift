@@ -49,7 +49,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     self.router = router
     let gatekeeper = router.services.logins.gatekeeper
     tls = gatekeeper.files == nil ? nil : TLSHandler(server: { gatekeeper.accept(.http) })
-    meter = InputMeter(of: router.services.memory)
+    meter = InputMeter(of: ConnectionMemory(of: router.services.memory))
     writer = SocketWriter(channel)
   }
 
@@ -59,6 +59,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     guard takesInput else { return }
     switch unwrapInboundIn(data) {
     case .head(let head):
+      guard head.headers.count <= Limits.headers else { return refuse(Self.longHead) }
       self.head = head
       if !fields.areThose(of: head.headers) { fields = HeaderFields(head.headers) }
       if idleTask != nil { allow(seconds: Limits.requestSeconds) }
@@ -69,15 +70,17 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
       body += part.readableBytesView
     case .end:
       guard let head = head.take() else { return }
-      enqueue(.success(Request(head, fields, body: exchange(&body, with: []), from: peer, cancellation)))
+      enqueue(.success(Request(head, fields, body: exchange(&body, with: []), from: peer, cancellation, meter.memory)))
     }
   }
 
+  private static let longHead = RestError(431, "54000", "the address and the headers are too long")
   private static let tooLarge = RestError(413, "54000", "the body has more than \(Limits.bodyBytes >> 20) MiB")
 
   private func refuse(_ error: RestError) {
     takesInput = false
     body = []
+    head = nil
     enqueue(.failure(error))
   }
 
@@ -96,9 +99,9 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     switch error {
     case _ where !takesInput: break
-    case HTTPParserError.headerOverflow: refuse(RestError(431, "54000", "the address and the headers are too long"))
+    case HTTPParserError.headerOverflow: refuse(Self.longHead)
     case is HTTPParserError: refuse(RestError(400, "PGRST100", "the request is not HTTP/1.1: \(error)"))
-    case is InputMeter.NoMemory: refuse(RestError(503, "53200", "requests take too much of the node's memory"))
+    case is InputMeter.NoMemory: refuse(RestError(ConnectionMemory.shortage))
     case is SecurityError:
       let fields = ["address": "\(channel.remoteAddress?.ipAddress ?? "")", "port": "api", "reason": "\(error)"]
       router.services.logins.gatekeeper.audit.refused("tls", fields.mapValues { "\($0)" })
@@ -133,7 +136,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
         return
       }
       var response = await router.respond(to: request)
-      if queue.isEmpty, head == nil { meter.reset() }
+      meter.memory.release(.parsed)
       if let upgrade = response.upgrade {
         if await becomeWebSocket(for: request.head, upgrade) { return }
         response = Response(RestError(400, "PGRST100", "this address takes only the handshake of a WebSocket"))
@@ -143,10 +146,16 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
         return await sendLast(response, to: request.head)
       }
       await send(response, to: request.head)
+      meter.forget(request.body.count + request.head.uri.utf8.count + request.fields.byteCount)
     }
   }
 
   private func nextRequest() async -> Result<Request, RestError>? {
+    meter.memory.release(.output)
+    if queue.isEmpty, head == nil {
+      meter.reset()
+      if !fields.areSmall { fields = HeaderFields([:]) }
+    }
     if queue.isEmpty, takesInput {
       setReading(true)
       allow(seconds: head == nil ? Limits.idleSeconds : Limits.requestSeconds)
@@ -165,12 +174,12 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     if isLast || request?.version == .http1_0 { response.add("Connection", isLast ? "close" : "keep-alive") }
     write(response.encoded(withBody: request?.method != .HEAD))
     guard isLast || !channel.isWritable else { return }
-    let unsent = MemoryShare(of: router.services.memory)
-    guard unsent.holds(response.body.count) else { return channel.close(promise: nil) }
+    guard meter.memory.holds(Limits.outputCopies * response.body.count, for: .output) else {
+      return channel.close(promise: nil)
+    }
     allow(seconds: Limits.requestSeconds)
     // A client that has gone is noticed by `channelInactive`.
     try? await channel.writeAndFlush(ByteBuffer()).get()
-    unsent.hold(0)
   }
 
   private func sendLast(_ response: Response, to request: HTTPRequestHead?) async {
@@ -179,6 +188,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     guard request == nil else { return channel.close(promise: nil) }
     // The client may still be sending. To close now would reset the connection before it has read the refusal.
     meter.discardsInput = true
+    meter.reset()
     setReading(true)
     channel.eventLoop.scheduleTask(in: .seconds(5)) { [channel] in channel.close(promise: nil) }
   }

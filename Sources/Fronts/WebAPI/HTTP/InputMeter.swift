@@ -1,5 +1,4 @@
 import NIOCore
-import Runtime
 
 /// Counts a client's bytes as the node's memory, until the request or message that they belong to is dealt with.
 final class InputMeter: ChannelInboundHandler {
@@ -8,24 +7,27 @@ final class InputMeter: ChannelInboundHandler {
 
   struct NoMemory: Error {}
 
-  private let share: MemoryShare
+  let memory: ConnectionMemory
   private var byteCount = 0
   var discardsInput = false
 
-  /// So much is not counted: most clients send little, and all of them share the count.
-  private static let freeBytes = 64 << 10
-
-  init(of budget: MemoryBudget) { share = MemoryShare(of: budget) }
+  init(of memory: ConnectionMemory) { self.memory = memory }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     if discardsInput { return }
     byteCount += unwrapInboundIn(data).readableBytes
-    guard byteCount <= Self.freeBytes || share.holds(byteCount) else { return context.fireErrorCaught(NoMemory()) }
+    guard memory.holds(Limits.inputCopies * byteCount, for: .input) else { return context.fireErrorCaught(NoMemory()) }
     context.fireChannelRead(data)
   }
 
+  /// For a request that is answered while later ones are arriving.
+  func forget(_ count: Int) {
+    byteCount = max(0, byteCount - count)
+    _ = memory.holds(Limits.inputCopies * byteCount, for: .input)
+  }
+
   func reset() {
-    if byteCount > Self.freeBytes { share.hold(0) }
+    memory.release(.input)
     byteCount = 0
   }
 }

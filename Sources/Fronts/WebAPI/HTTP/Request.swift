@@ -12,8 +12,13 @@ struct Request: Sendable {
   let body: [UInt8]
   let peer: Peer
   let cancellation: Cancellation
+  let memory: ConnectionMemory
 
-  init(_ head: HTTPRequestHead, _ fields: HeaderFields, body: [UInt8], from peer: Peer, _ cancellation: Cancellation) {
+  init(
+    _ head: HTTPRequestHead, _ fields: HeaderFields, body: [UInt8], from peer: Peer, _ cancellation: Cancellation,
+    _ memory: ConnectionMemory
+  ) {
+    self.memory = memory
     self.head = head
     self.fields = fields
     self.body = body
@@ -34,6 +39,12 @@ struct Request: Sendable {
     try QueryString.parameters(in: query).last { $0.name.elementsEqual(name.utf8) }.map {
       String(decoding: $0.value, as: UTF8.self)
     }
+  }
+
+  /// Call it whenever the answer has grown.
+  func admit(answerBytes count: Int) throws(SQLError) {
+    guard count <= Limits.answerBytes else { throw .answerTooLarge }
+    try memory.require(Limits.outputCopies * count, for: .output)
   }
 
   /// A browser cannot give a WebSocket headers, so its address may have the token.
@@ -64,10 +75,14 @@ final class HeaderFields: Sendable {
   let preferences: Result<Preferences, RestError>
   /// For the setting `request.headers`. Functions need no token, and the claims are in a setting of their own.
   let json: String
+  let byteCount: Int
 
   init(_ headers: HTTPHeaders) {
     all = headers
-    let byName = Dictionary(headers.map { ($0.lowercased(), $1) }) { "\($0), \($1)" }
+    byteCount = headers.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count }
+    let byName = Dictionary(grouping: headers) { $0.name.lowercased() }.mapValues {
+      $0.map(\.value).joined(separator: ", ")
+    }
     self.byName = byName
     bearer = byName["authorization"].map { $0.lowercased().hasPrefix("bearer ") ? String($0.dropFirst(7)) : "" }
     apiKey = byName["apikey"]
@@ -86,6 +101,9 @@ final class HeaderFields: Sendable {
 
   /// - Parameter name: in lower case.
   subscript(name: String) -> String? { byName[name] }
+
+  /// Whether an idle connection may keep them, without counting them.
+  var areSmall: Bool { byteCount <= 20_000 }
 
   func areThose(of headers: HTTPHeaders) -> Bool {
     all.elementsEqual(headers) { $0.name == $1.name && $0.value == $1.value }

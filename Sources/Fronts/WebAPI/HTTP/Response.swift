@@ -98,6 +98,8 @@ extension JSONValue {
 
   var string: String? { if case .string(let text) = self { text } else { nil } }
   var isTrue: Bool { if case .bool(true) = self { true } else { false } }
+  /// Supabase also takes the strings `true` and `false`.
+  var truth: Bool? { textValue.flatMap { Bool($0.lowercased()) } }
   var elements: [JSONValue]? { if case .array(let all) = self { all } else { nil } }
   /// Nil for JSON's null.
   var given: JSONValue? { if case .null = self { nil } else { self } }

@@ -19,12 +19,14 @@ final class WebSocket: ChannelInboundHandler, @unchecked Sendable {
   private var receiver: (any WebSocketReceiver)?
   private var isClosing = false
 
+  var memory: ConnectionMemory { meter.memory }
+
   static func serve(_ channel: any Channel, _ upgrade: Response.Upgrade, meter: InputMeter) {
     let socket = WebSocket(channel, meter)
     let bytesMax = upgrade.messageBytesMax
     do {
       try channel.pipeline.syncOperations.addHandlers([
-        WebSocketFrameEncoder(), ByteToMessageHandler(WebSocketFrameDecoder(maxFrameSize: bytesMax)),
+        WebSocketFrameEncoder(), ByteToMessageHandler(FrameDecoder(bytesMax: bytesMax)),
         NIOWebSocketFrameAggregator(
           minNonFinalFragmentSize: 0, maxAccumulatedFrameCount: 4_096, maxAccumulatedFrameSize: bytesMax),
         socket,
@@ -100,10 +102,31 @@ final class WebSocket: ChannelInboundHandler, @unchecked Sendable {
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     switch error {
-    case NIOWebSocketError.invalidFrameLength, NIOWebSocketFrameAggregator.Error.accumulatedFrameSizeIsTooLarge,
-      is InputMeter.NoMemory:
+    case NIOWebSocketError.invalidFrameLength, NIOWebSocketFrameAggregator.Error.accumulatedFrameSizeIsTooLarge:
       close(.messageTooLarge, "the message is too large")
+    case is InputMeter.NoMemory: close(.tryAgainLater, ConnectionMemory.shortage.message)
     default: close(.protocolError)
     }
+  }
+}
+
+extension WebSocketErrorCode {
+  static let tryAgainLater = WebSocketErrorCode.unknown(1013)
+}
+
+/// NIO's decoder keeps the buffer of a large frame for as long as a part of the next one is in it. This one copies that part.
+private struct FrameDecoder: ByteToMessageDecoder {
+  typealias InboundOut = WebSocketFrame
+
+  private let frames: WebSocketFrameDecoder
+
+  init(bytesMax: Int) { frames = WebSocketFrameDecoder(maxFrameSize: bytesMax) }
+
+  func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) throws -> DecodingState {
+    let state = try frames.decode(context: context, buffer: &buffer)
+    if state == .needMoreData, buffer.capacity > (64 << 10) + 4 * buffer.readableBytes {
+      buffer = ByteBuffer(bytes: buffer.readableBytesView)
+    }
+    return state
   }
 }

@@ -18,14 +18,19 @@ struct SQLEndpoint {
     do throws(SQLError) {
       guard request.head.method == .POST else { throw Self.malformed("/sql takes only POST") }
       let (caller, use) = try await logIn(request)
-      let (statements, isBatch) = try await services.queryLoop.compute(unless: request.body.count < 32 << 10) {
+      let isSmall = request.body.count < 32 << 10
+      let treeBytes = try await services.queryLoop.compute(unless: isSmall) { () throws(SQLError) in
+        JSONValue.treeBytes(of: request.body)
+      }
+      try request.memory.require(treeBytes, for: .parsed)
+      let (statements, isBatch) = try await services.queryLoop.compute(unless: isSmall) {
         () throws(SQLError) in try Self.statements(in: request.body)
       }
       let begin = isBatch ? try Self.begin(request.fields) : nil
       let session = try await pool.take(use, for: caller, from: request.peer, request.cancellation)
       let result: Result<[UInt8], SQLError>
       do throws(SQLError) {
-        result = .success(try await run(statements, after: begin, request.fields, in: session))
+        result = .success(try await run(statements, after: begin, request, in: session))
       } catch {
         result = .failure(error)
       }
@@ -95,18 +100,18 @@ struct SQLEndpoint {
   }
 
   /// A session whose block stays open after an error goes back to no pool, and its end rolls the block back.
-  private func run(_ statements: [Statement], after begin: String?, _ fields: HeaderFields, in session: PooledSession)
+  private func run(_ statements: [Statement], after begin: String?, _ request: Request, in session: PooledSession)
     async throws(SQLError) -> [UInt8]
   {
     func control(_ sql: String) async throws(SQLError) {
       try await session.parse(sql)
       try await session.run("", [], mayCommit: false) { _, _, _ in }
     }
-    var results = SQLResults(hasRawText: fields["neon-raw-text-output"] == "true", isBatch: begin != nil)
+    var results = SQLResults(for: request, isBatch: begin != nil)
     if let begin { try await control(begin) }
     for statement in statements {
       let columns = try await session.parse(statement.sql)
-      results.begin(columns ?? [], asArrays: statement.wantsArrays ?? (fields["neon-array-mode"] == "true"))
+      try results.begin(columns ?? [], asArrays: statement.wantsArrays ?? (request.fields["neon-array-mode"] == "true"))
       // A statement whose rows are too many for an answer must not have committed.
       let tag = try await session.run("", statement.parameters, mayCommit: begin == nil && columns == nil) {
         rows, _, settings throws(SQLError) in try results.add(rows, settings)

@@ -7,19 +7,21 @@ struct SQLResults {
   /// Whether values are in SQL's text format, and not as `to_json` has them.
   private let hasRawText: Bool
   private let isBatch: Bool
+  private let request: Request
   private var body: [UInt8] = []
   private var columns: [ResultColumn] = []
   private var isInArrays = false
   private var resultCount = 0
   private var rowCount = 0
 
-  init(hasRawText: Bool, isBatch: Bool) {
-    self.hasRawText = hasRawText
+  init(for request: Request, isBatch: Bool) {
+    self.request = request
+    hasRawText = request.fields["neon-raw-text-output"] == "true"
     self.isBatch = isBatch
     if isBatch { body += #"{"results":["#.utf8 }
   }
 
-  mutating func begin(_ columns: [ResultColumn], asArrays: Bool) {
+  mutating func begin(_ columns: [ResultColumn], asArrays: Bool) throws(SQLError) {
     self.columns = columns
     isInArrays = asArrays
     rowCount = 0
@@ -34,6 +36,7 @@ struct SQLResults {
     body +=
       #"\#(resultCount > 0 ? "," : ""){"fields":\#(JSONValue.array(fields)),"rowAsArray":\#(asArrays),"rows":["#.utf8
     resultCount += 1
+    try request.admit(answerBytes: body.count)
   }
 
   mutating func add(_ rows: ArraySlice<Row>, _ settings: FormatSettings) throws(SQLError) {
@@ -54,7 +57,7 @@ struct SQLResults {
         }
       }
       body += (isInArrays ? "]" : "}").utf8
-      guard body.count <= Limits.answerBytes else { throw .answerTooLarge }
+      try request.admit(answerBytes: body.count)
     }
   }
 

@@ -121,7 +121,7 @@ final class Broadcasts: Sendable {
     guard request.body.count <= Limits.messageBytes else {
       throw RestError(413, "54000", "a broadcast has \(Limits.messageBytes >> 10) KiB at most")
     }
-    guard try request.parameter("private") != "true" else { throw .unsupported("private channels") }
+    try Self.requirePublic(try request.parameter("private").map { .string($0) })
     let document = try? JSONValue.parse(utf8: request.body, depthMax: 100)
     let parts = try path.split(separator: UInt8(ascii: "/")).map { part throws(RestError) in
       String(decoding: try QueryString.decoded(part), as: UTF8.self)
@@ -133,7 +133,7 @@ final class Broadcasts: Sendable {
     } else if parts.isEmpty, let messages = document?["messages"]?.elements, messages.count <= Limits.messagesPerSecond
     {
       all = try messages.map { message throws(RestError) in
-        guard message["private"]?.isTrue != true else { throw .unsupported("private channels") }
+        try Self.requirePublic(message["private"])
         return try Self.broadcast(
           topic: message["topic"]?.string, event: message["event"]?.string, payload: message["payload"])
       }
@@ -142,6 +142,10 @@ final class Broadcasts: Sendable {
     }
     do { for broadcast in all { try send(broadcast) } } catch { throw RestError(error) }
     return Response(status: 202)
+  }
+
+  private static func requirePublic(_ isPrivate: JSONValue?) throws(RestError) {
+    guard isPrivate?.given == nil || isPrivate?.truth == false else { throw .unsupported("private channels") }
   }
 
   private static func broadcast(topic: String?, event: String?, payload: JSONValue?, bytes: [UInt8]? = nil)

@@ -1,5 +1,6 @@
 import Changes
 import Keys
+import Runtime
 import Schema
 import SessionState
 import Values
@@ -24,8 +25,14 @@ struct Messages {
   private let facts: SessionFacts
   private var views: [View: (number: Int, columns: [ChangedTable.Column])] = [:]
   private var texts: [Key: [UInt8]] = [:]
+  private let share: MemoryShare
+  private var byteCount = 0
 
-  init(of batch: [RowChange], _ tables: [TableBatch], in catalog: CatalogSnapshot, facts: SessionFacts) {
+  init(
+    of batch: [RowChange], _ tables: [TableBatch], in catalog: CatalogSnapshot, facts: SessionFacts,
+    memory: MemoryBudget
+  ) {
+    share = MemoryShare(of: memory)
     self.batch = batch
     self.tables = tables
     self.catalog = catalog
@@ -43,8 +50,12 @@ struct Messages {
           for: interest.binding, of: listener.role, table: interest.table,
           passing: try answers[interest.question].get(), from: listener.member.start)
       } catch  where error.state == .insufficientPrivilege {
-        // A binding for all tables gets those that its role may read.
-        if interest.binding.table != nil { delivery.refusals.append((interest.binding.id, error)) }
+        // A binding for all tables gets those that its role may read, and hears of a policy that may not run.
+        if interest.binding.table != nil
+          || !view(View(table: interest.table, role: listener.role, selection: nil)).columns.isEmpty
+        {
+          delivery.refusals.append((interest.binding.id, error))
+        }
       } catch {
         delivery.failure = error
       }
@@ -72,8 +83,14 @@ struct Messages {
       guard binding.kind ?? change.kind == change.kind, change.transaction.commit >= start else { continue }
       let key = Key(
         view: view.number, place: place, showsOld: tables[table].oldNumbers[place].map(numbers.contains) ?? true)
-      if texts[key] == nil { texts[key] = try change.data(with: view.columns, showsOld: key.showsOld) }
-      found.append((place, binding.id, texts[key] ?? []))
+      // Each selection of columns has texts of its own, and each binding an entry for each of them.
+      let text =
+        if let known = texts[key] { known } else { try change.data(with: view.columns, showsOld: key.showsOld) }
+      let total = byteCount + 64 + (texts[key] == nil ? text.capacity : 0)
+      guard share.holds(total) else { throw ConnectionMemory.shortage }
+      byteCount = total
+      texts[key] = text
+      found.append((place, binding.id, text))
     }
     return found
   }

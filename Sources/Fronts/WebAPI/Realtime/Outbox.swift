@@ -11,18 +11,16 @@ final class Outbox: @unchecked Sendable {
   let socket: WebSocket
   let version: PhoenixMessage.Version
   private let services: APIServices
-  private let share: MemoryShare
   private let unsent = Atomic(0)
   private var isDropped = false
 
-  /// So much is not counted as memory of the node: most subscribers have less, and all of them share the count.
-  private static let freeBytes = 16 << 10
+  /// What a socket keeps for each pending write.
+  private static let frameBytes = 100
 
   init(_ socket: WebSocket, _ version: PhoenixMessage.Version, _ services: APIServices) {
     self.socket = socket
     self.version = version
     self.services = services
-    share = MemoryShare(of: services.memory)
   }
 
   func send(
@@ -41,9 +39,11 @@ final class Outbox: @unchecked Sendable {
     if isDropped { return }
     var count = 0
     for (place, message) in messages.enumerated() {
-      count += message.readableBytes
-      let total = unsent.add(message.readableBytes, ordering: .relaxed).newValue
-      guard total <= Self.freeBytes || total <= Limits.unsentBytes && share.holds(total) else { return drop() }
+      let size = message.readableBytes + Self.frameBytes
+      count += size
+      let total = unsent.add(size, ordering: .relaxed).newValue
+      // A buffer's capacity is a power of two.
+      guard total <= Limits.unsentBytes, socket.memory.holds(2 * total, for: .output) else { return drop() }
       socket.write(message, isText: isText, then: place == messages.count - 1 ? promise(releasing: count) : nil)
     }
     if count > 0 { socket.flush() }
@@ -53,7 +53,7 @@ final class Outbox: @unchecked Sendable {
     let done = socket.channel.eventLoop.makePromise(of: Void.self)
     done.futureResult.whenComplete { [self] _ in
       let left = unsent.subtract(count, ordering: .relaxed).newValue
-      if share.bytes > left { share.hold(left) }
+      _ = socket.memory.holds(2 * left, for: .output)
     }
     return done
   }
@@ -62,6 +62,5 @@ final class Outbox: @unchecked Sendable {
     isDropped = true
     services.dropCount.add(1, ordering: .relaxed)
     socket.close(.policyViolation, "the subscriber reads too slowly")
-    socket.channel.closeFuture.whenComplete { [self] _ in share.hold(0) }
   }
 }

@@ -18,7 +18,15 @@ struct PhoenixMessage: Sendable {
   /// The payload of a broadcast that is no JSON.
   var bytes: [UInt8]?
 
+  /// Also of a reference.
   static let topicBytesMax = 255
+
+  /// An upper bound of the memory that parsing a message takes. The head of a binary one would mislead the count of nodes.
+  static func parsedBytes(of data: [UInt8], isText: Bool) -> Int {
+    if isText { return JSONValue.treeBytes(of: data) }
+    let headCount = data.dropFirst().prefix(5).reduce(7) { $0 + Int($1) }
+    return data.dropFirst(6).first == 1 ? JSONValue.treeBytes(of: Array(data.dropFirst(headCount))) : 2 * data.count
+  }
 
   /// Nil for anything else.
   init?(_ data: [UInt8], isText: Bool) {
@@ -30,7 +38,7 @@ struct PhoenixMessage: Sendable {
     let parts: [JSONValue?] =
       document.elements ?? ["join_ref", "ref", "topic", "event", "payload"].map { document[$0] }
     guard parts.count == 5, let topic = parts[2]?.string, let event = parts[3]?.string, let payload = parts[4],
-      topic.utf8.count <= Self.topicBytesMax
+      [topic, parts[0]?.textValue, parts[1]?.textValue].allSatisfy({ $0?.utf8.count ?? 0 <= Self.topicBytesMax })
     else { return nil }
     self.topic = topic
     self.event = event

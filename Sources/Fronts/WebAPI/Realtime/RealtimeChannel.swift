@@ -159,7 +159,7 @@ final class RealtimeChannel: @unchecked Sendable {
     tell("error", error.withHint, of: "postgres_changes")
     end(by: "phx_error")
     // The client has to go to another node.
-    if error.mayPassInStream { outbox.socket.close(.unknown(1013), error.message) }
+    if error.mayPassInStream { outbox.socket.close(.tryAgainLater, error.message) }
   }
 }
 

@@ -17,8 +17,13 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
   private let peer: Peer
   private let loop: NIOLoop
   private let realtime: Realtime
-  private var channels: [String: RealtimeChannel] = [:]
-  private var inbox: Deque<PhoenixMessage> = []
+  private var channels: [String: RealtimeChannel] = [:] {
+    didSet { channelBytes = channels.values.reduce(0) { $0 + $1.request.byteCount } }
+  }
+  /// As they have arrived. Only the message that is being served is parsed.
+  private var inbox: Deque<(data: [UInt8], isText: Bool)> = []
+  private var inboxBytes = 0
+  private var channelBytes = 0
   private var isServing = false
   private var isClosed = false
   private var rate = TokenBucket()
@@ -42,15 +47,37 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
     guard rate.take(at: heardAt, perSecond: Limits.messagesPerSecond), inbox.count < Limits.messagesPerSecond else {
       return outbox.socket.close(.policyViolation, "more than \(Limits.messagesPerSecond) messages a second")
     }
-    guard let message = PhoenixMessage(Array(buffer: data), isText: isText) else {
-      return outbox.socket.close(.dataInconsistentWithMessage, "this is no message of a channel")
-    }
-    inbox.append(message)
+    inbox.append((Array(buffer: data), isText))
+    inboxBytes += data.readableBytes
+    guard countKept() else { return closeForMemory() }
     guard !exchange(&isServing, with: true) else { return }
     loop.spawn { [self] in
-      while let next = inbox.popFirst() { await serve(next) }
+      while let (data, isText) = inbox.popFirst() {
+        await serve(data, isText: isText)
+        inboxBytes -= data.count
+        outbox.socket.memory.release(.parsed)
+        _ = countKept()
+      }
       isServing = false
     }
+  }
+
+  private func countKept() -> Bool { outbox.socket.memory.holds(inboxBytes + channelBytes, for: .kept) }
+
+  private func closeForMemory() {
+    inbox = []
+    outbox.socket.close(.tryAgainLater, ConnectionMemory.shortage.message)
+  }
+
+  private func serve(_ data: [UInt8], isText: Bool) async {
+    guard outbox.socket.memory.holds(PhoenixMessage.parsedBytes(of: data, isText: isText), for: .parsed) else {
+      return closeForMemory()
+    }
+    guard let message = PhoenixMessage(data, isText: isText) else {
+      inbox = []
+      return outbox.socket.close(.dataInconsistentWithMessage, "this is no message of a channel")
+    }
+    await serve(message)
   }
 
   func writabilityChanged() {}
@@ -69,6 +96,7 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
     }
     for channel in channels.values { _ = channel.hasGoodToken() }
     channels = channels.filter { $0.value.isJoined }
+    _ = countKept()
   }
 
   private func serve(_ message: PhoenixMessage) async {
@@ -91,7 +119,7 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
       case "phx_leave":
         reply("ok", JSONValue([:]))
         channels.removeValue(forKey: message.topic)?.end(by: "phx_close")
-      case "access_token": channel.renew(message.payload["access_token"]?.string ?? token)
+      case "access_token": if let new = try JoinRequest.token(in: message.payload) { channel.renew(new) }
       case "broadcast": if try channel.broadcast(message) { reply("ok", JSONValue([:])) }
       default: throw .unsupported("the event \(message.event.prefix(100))")
       }
@@ -110,9 +138,8 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
     let bindingCount = channels.values.filter(\.isJoined).reduce(request.bindings.count) {
       $0 + $1.request.bindings.count
     }
-    guard bindingCount <= Limits.bindings else {
-      throw SQLError(.programLimitExceeded, "a connection has \(Limits.bindings) entries of postgres_changes at most")
-    }
+    guard bindingCount <= Limits.bindings else { throw JoinRequest.tooManyBindings }
+    try outbox.socket.memory.require(inboxBytes + channelBytes + request.byteCount, for: .kept)
     let channel = RealtimeChannel(request, token: request.token ?? token, from: peer, outbox, on: loop, realtime)
     try await channel.check()
     if isClosed { return }

@@ -19,9 +19,10 @@ final class Visibility: @unchecked Sendable {
   private let services: APIServices
   private let tester: RowTester
   private var tests: [TestKey: RowTest] = [:]
+  private var testBytes = 0
   private var watch = CatalogWatch()
 
-  private static let testsMax = 1_000
+  private static let testBytesMax = 4 << 20
 
   init(_ services: APIServices) {
     self.services = services
@@ -40,7 +41,10 @@ final class Visibility: @unchecked Sendable {
       let rights = services.facts.rights(of: caller.roleID, in: catalog)
       if let since = request.since { try published.requireSameDefinitions(since: since.time) }
       for binding in request.bindings {
-        guard let table = try published.table(of: binding) else { continue }
+        guard let table = try published.table(of: binding) else {
+          try binding.requireKnownNames(in: catalog)
+          continue
+        }
         try published.requireSelectable(binding.columns ?? [], of: table, by: rights)
         let probe = try query(on: Array("[]".utf8)[...], filteredCount: 0, of: table, binding.filter, for: caller)
         _ = try await tester.run([.success(probe)])[0].get()
@@ -73,7 +77,7 @@ final class Visibility: @unchecked Sendable {
     try await services.logins.requireCurrentRoles()
     let catalog = services.catalog
     if tables.contains(where: { $0.hasChanged(in: catalog) }) { return try await decide(batch, members) }
-    var messages = Messages(of: batch, tables, in: catalog, facts: services.facts)
+    var messages = Messages(of: batch, tables, in: catalog, facts: services.facts, memory: services.memory)
     return audience.rejected.map { ($0.channel, Delivery(failure: $0.error)) }
       + audience.listeners.compactMap { listener in
         messages.delivery(to: listener, given: answers).map { (listener.member.channel, $0) }
@@ -114,20 +118,24 @@ final class Visibility: @unchecked Sendable {
     on rows: ArraySlice<UInt8>, filteredCount: Int, of table: TableDescriptor, _ filter: ChangeFilter,
     for caller: Caller
   ) throws(SQLError) -> RowTester.Query {
-    let test = try test(of: table, filter.form)
+    let test = try test(of: table, filter)
     return RowTester.Query(
       test: test, parameters: test.parameters(rows: rows, filteredCount: filteredCount, filter), caller: caller)
   }
 
-  private func test(of table: TableDescriptor, _ filter: ChangeFilter.Form) throws(SQLError) -> RowTest {
+  private func test(of table: TableDescriptor, _ filter: ChangeFilter) throws(SQLError) -> RowTest {
     let catalog = services.catalog
-    if watch.sees(changeIn: catalog) || tests.count > Self.testsMax { tests = [:] }
-    let key = TestKey(table: table.id, filter: filter)
+    if watch.sees(changeIn: catalog) || testBytes > Self.testBytesMax {
+      tests = [:]
+      testBytes = 0
+    }
+    let key = TestKey(table: table.id, filter: filter.form)
     if let known = tests[key] { return known }
     do {
       let test = try RowTest(
-        of: catalog.tables[table.id] ?? table, filter: filter, in: APICatalog(catalog, facts: services.facts))
+        of: catalog.tables[table.id] ?? table, filter: filter.form, in: APICatalog(catalog, facts: services.facts))
       tests[key] = test
+      testBytes += 1_000 + test.sql.utf8.count + filter.byteCount
       return test
     } catch { throw SQLError(error) }
   }

@@ -31,11 +31,15 @@ final class RestEndpoint: @unchecked Sendable {
     let target = try Self.target(at: path, in: services.settings.schemas[schema])
     let preferences = try request.fields.preferences.get()
     let media = try request.fields.media.get()
+    guard request.memory.holds(Self.shapeBytes(of: request), for: .parsed) else {
+      throw RestError(ConnectionMemory.shortage)
+    }
     let parsed = try await parse(request, method, target, preferences)
     var mayRetry = true
     while true {
       let run = RestRun(
-        request: request, parsed: parsed, statement: try statement(for: parsed.shape), preferences: preferences,
+        request: request, parsed: parsed, statement: try statement(for: parsed.shape, of: request),
+        preferences: preferences,
         media: media)
       let use = SessionPool.Key.Use.rest(
         schema: schema, isReadOnly: run.statement.isReadOnly, timeZone: preferences.timeZone)
@@ -51,6 +55,9 @@ final class RestEndpoint: @unchecked Sendable {
       }
     }
   }
+
+  /// Two bytes of an address can name a column, which takes a hundred in the shape.
+  private static func shapeBytes(of request: Request) -> Int { 50 * request.query.count }
 
   private static func method(of request: Request) throws(RestError) -> RestRequest.Method {
     switch request.head.method {
@@ -99,16 +106,17 @@ final class RestEndpoint: @unchecked Sendable {
     return try await Task(executorPreference: services.queryLoop) { Result(catching: read) }.value.get()
   }
 
-  private func statement(for shape: Shape) throws(RestError) -> RestStatement {
+  private func statement(for shape: Shape, of request: Request) throws(RestError) -> RestStatement {
     let catalog = services.catalog
     if watch.sees(changeIn: catalog) || statementBytes > Self.statementBytesMax {
       statements = [:]
       statementBytes = 0
     }
     if let known = statements[shape] { return known }
-    let statement = try RestStatement(shape, in: APICatalog(catalog, facts: services.facts))
+    let statement = try RestStatement(
+      shape, in: APICatalog(catalog, facts: services.facts, exposing: services.settings.schemas))
     statements[shape] = statement
-    statementBytes += 1_000 + statement.byteCount
+    statementBytes += 1_000 + statement.byteCount + Self.shapeBytes(of: request)
     return statement
   }
 }

@@ -20,7 +20,12 @@ struct RestRun {
   private var isWrite: Bool { parsed.shape.method != .get && !isFunction }
 
   func result(in session: PooledSession) async -> Result<Response, SQLError> {
-    do throws(SQLError) { return .success(try await run(in: session)) } catch { return .failure(error) }
+    do throws(SQLError) { return .success(try await run(in: session)) } catch {
+      // A cast such as `select=text::int` would give the caller a value for which no write stays.
+      guard statement.mayQuoteUndoneResult, error.state.code.hasPrefix("22") else { return .failure(error) }
+      return .failure(
+        SQLError(error.state, "a value is not valid", hint: "Leave the casts out of select to see which."))
+    }
   }
 
   private func run(in session: PooledSession) async throws(SQLError) -> Response {
@@ -31,14 +36,14 @@ struct RestRun {
     ])
     let name = try await session.prepare(statement.sql, for: statement)
     let isChecked =
-      statement.form != .nothing || media.kind == .object || preferences.affectedMax != nil || preferences.rollsBack
+      statement.form != .nothing || media.kind == .object || preferences.affectedMax != nil
     var answer = AnswerWriter(for: statement, as: media)
     let tag = try await session.run(
       name, statement.parameters(for: parsed.values), mayCommit: !statement.mayChooseResponse && !(isWrite && isChecked)
     ) { rows, columns, settings throws(SQLError) in
       for row in rows {
         try answer.add(row, columns: columns, settings: settings)
-        guard answer.byteCount <= Limits.answerBytes else { throw .answerTooLarge }
+        try request.admit(answerBytes: answer.byteCount)
       }
     }
     var chosen: Row = []
@@ -54,7 +59,7 @@ struct RestRun {
       await session.rollBack()
       return Response(error)
     }
-    if preferences.rollsBack { await session.rollBack() } else { try await session.commit() }
+    try await session.commit()
     return response
   }
 
