@@ -42,7 +42,12 @@ struct ColumnConversion {
     (self.position, name, self.type, domain) = (position, old.name, type, context.domain(syntax))
     self.collation = oid
     var binder = try ExpressionBinder(over: table, clause: "transform expressions", context)
-    let own = Expression.column(position, old.type)
+    let stored = Expression.column(position, old.type)
+    var own = stored
+    // A virtual column is stored here, but has to show what its expression gives in the new type.
+    if old.isVirtual, old.type != type, case .generated(let expression, _)? = old.defaultValue {
+      own = expression.withoutRecord.beforeAssignment
+    }
     let source: Expression
     do throws(SQLError) {
       source = try using.map { using throws(SQLError) in try binder.bindUnsettled(using) } ?? own
@@ -70,7 +75,7 @@ struct ColumnConversion {
         .datatypeMismatch, "column \"\(old.name)\" cannot be cast automatically to type \(shown)",
         hint: "You might need to specify \"USING \(Deparser.quoted(old.name))::\(TypeCatalog.format(type))\".")
     }
-    let isItself = source.isSame(as: own) || source.isCast(of: own, to: type)
+    let isItself = source.isSame(as: stored) || source.isCast(of: stored, to: type)
     value = try binder.coerce(source, to: type, .assignment, at: using?.location)
     rewrites = !isItself || !old.type.isHeldAlike(as: type)
     isFarReaching = rewrites || old.type.kind != type.kind

@@ -113,7 +113,7 @@ extension Definer {
       try await dropOwnParts(of: partitions(found), changes)
     }
     let dependents = divided.isEmpty ? expected : Dependents(of: ids, in: catalog)
-    try await requireNoPendingChecks(of: dependents.gone.sorted(), for: command, changes)
+    try await requireNoPendingEvents(ofDropped: dependents.gone.sorted(), for: command, changes)
     if cascade { try await noticeDependents(of: ids, catalog) }
     if cascade { try await dropColumns(among: dependents, changes) }
     // Nodes of earlier releases erase no keys of a table that stays.
@@ -203,5 +203,17 @@ extension Definer {
     throw SQLError.concurrentUpdate(
       detail: "Partition \"\(object.name)\" has rows that are newer than the transaction's snapshot.",
       hint: "Run the transaction again.")
+  }
+}
+
+extension Definer {
+  /// The deferred triggers of a table would never fire once it is gone.
+  func requireNoPendingEvents(ofDropped tables: [TableID], for command: String, _ changes: SchemaChanges)
+    async throws(SQLError)
+  {
+    if let table = tables.first(where: session.hasDeferredTriggers).flatMap({ changes.catalog.tables[$0] }) {
+      throw SQLError("55006", "cannot \(command) \"\(table.name)\" because it has pending trigger events")
+    }
+    try await requireNoPendingChecks(of: tables, for: command, changes)
   }
 }

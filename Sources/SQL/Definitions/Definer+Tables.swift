@@ -98,7 +98,7 @@ extension Definer {
     if !partitions.isEmpty { return try await drop(partitions + ids, cascade: cascade, by: "DROP TABLE") }
     if names.isEmpty { return }
     let changes = try schemaChanges("DROP TABLE")
-    try await requireNoPendingChecks(of: ids, for: "DROP TABLE", changes)
+    try await requireNoPendingEvents(ofDropped: ids, for: "DROP TABLE", changes)
     if cascade { try await noticeDependents(of: ids, context.catalog) }
     try await changes.change(.dropTables(names, ifExists: ifExists, cascade: cascade))
   }

@@ -83,6 +83,8 @@ extension Definer {
     let count = statement.parameterCount
     return try await session.queryLoop.compute(unless: !statement.isLong) { () throws(SQLError) in
       var binder = StatementBinder(context: context, parameters: ParameterTypes(count: count, given: []))
+      // A stored query outlives the trigger.
+      if context.names == nil { try binder.bindTransitionTables() }
       return try binder.bindSelect(query)
     }
   }
@@ -105,7 +107,8 @@ extension Definer {
       }
       try FunctionCatalog.requireCollation(of: column.type.kind)
       // A view that yields the rows of a table does not keep it from changing.
-      let isNamed = column.type.composite.map { isStored || catalog.tables[TableID($0)]?.isComposite == true } ?? false
+      let rowType = column.type.composite.flatMap { catalog.tables[TableID($0)] }
+      let isNamed = rowType.map { isStored || $0.isComposite } ?? false
       let kind = column.type.kind.collated(by: column.type.kind.order)
       let type = SQLType(kind, column.type.hasShape && !isNamed ? .none : column.type.modifier)
       columns.append(

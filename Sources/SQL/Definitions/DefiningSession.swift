@@ -63,4 +63,6 @@ package protocol DefiningSession {
   func writing(_ executor: Executor) -> Executor
   /// Runs the deferred checks that writes to a table have left.
   func runDeferredChecks(of table: TableID) async throws(SQLError)
+  /// Whether writes to a table have left triggers that fire at the commit.
+  func hasDeferredTriggers(of table: TableID) -> Bool
 }

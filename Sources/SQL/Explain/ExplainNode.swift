@@ -28,6 +28,8 @@ package struct ExplainNode {
   var tablets: Set<TabletID> = []
   /// What it is to the node above, where that has it in an expression: `SubPlan`, `SubPlan 1`.
   var subplan: (relationship: String, name: String)?
+  /// For the scan of a partitioned table: the partitions that it may read, each with its own name for the scan's index.
+  var partitions: [(name: String, index: String?)]?
 
   package struct Detail {
     package enum Value {
@@ -143,6 +145,38 @@ extension ExplainNode {
     title += " \(Deparser.quoted(alias))"
   }
 
+  /// As PostgreSQL shows the scan of a partitioned table: one scan for each partition. Programs look for their names there.
+  /// A scan reads all of its partitions at once, so only the node above them has counts.
+  fileprivate var byPartition: ExplainNode {
+    guard let partitions else { return self }
+    var scans = partitions.map { partition in
+      var scan = self
+      scan.partitions = nil
+      for (place, member) in members.enumerated() {
+        if member.name == "Relation Name" { scan.members[place].value = partition.name }
+        if member.name == "Index Name" { scan.members[place].value = partition.index ?? member.value }
+      }
+      return scan
+    }
+    if scans.count == 1 { return scans[0] }
+    func isOfScan(_ detail: Detail) -> Bool { ["Cond", "Filter", "Order By"].contains(where: detail.name.hasSuffix) }
+    for place in scans.indices {
+      scans[place].members.insert(("Parent Relationship", "Member"), at: 1)
+      scans[place].details = details.filter(isOfScan)
+      scans[place].children = children.filter { $0.subplan == nil }
+      scans[place].estimate.rows /= Double(partitions.count)
+      scans[place].estimate.total = max(estimate.startup, estimate.total / Double(partitions.count))
+      scans[place].actual = nil
+      scans[place].subplan = nil
+    }
+    var append = ExplainNode("Append", over: self)
+    append.details = details.filter { !isOfScan($0) }
+    append.actual = actual
+    append.subplan = subplan
+    append.children = children.filter { $0.subplan != nil } + scans
+    return append
+  }
+
   /// Shows that a scan of an index goes against its order.
   mutating func turnBackward() {
     guard let place = members.firstIndex(where: { $0.name == "Scan Direction" }) else { return }
@@ -242,7 +276,8 @@ package struct ExplainWriter {
       members: [("Plan", .plan(members(of: node)))] + summary.map(\.member))
   }
 
-  private func members(of node: ExplainNode) -> ExplainDocument.Members {
+  private func members(of given: ExplainNode) -> ExplainDocument.Members {
+    let node = given.byPartition
     var members: ExplainDocument.Members = node.members.map { ($0.name, .text($0.value)) }
     if let subplan = node.subplan {
       members += [("Parent Relationship", .text(subplan.relationship)), ("Subplan Name", .text(subplan.name))]

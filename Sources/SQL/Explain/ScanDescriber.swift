@@ -32,6 +32,19 @@ struct ScanDescriber {
   func describe(_ access: TableScan.Access, filter: Expression?, isOrdered: Bool, proposedBy search: NearestScan? = nil)
     -> ExplainNode
   {
+    var node = scan(access, filter: filter, isOrdered: isOrdered, proposedBy: search)
+    let reads: [KeyPlan] = search.map { [$0.keys] } ?? access.searches.map(\.keys)
+    let read = PartitionsRead(of: search?.table ?? access.table, byAnyOf: reads, self)
+    let index = node.members.first { $0.name == "Index Name" }?.value
+    node.partitions = read.declared?.map { partition in
+      (partition.name, index.map { read.name(ofIndex: $0, in: partition) })
+    }
+    return node
+  }
+
+  private func scan(_ access: TableScan.Access, filter: Expression?, isOrdered: Bool, proposedBy search: NearestScan?)
+    -> ExplainNode
+  {
     if let search {
       let deparser = deparser(search.table.columns.map(\.name))
       var node = indexScan("Index Scan", using: search.index.name, on: search.table, of: search.table)

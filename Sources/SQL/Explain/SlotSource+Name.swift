@@ -10,7 +10,7 @@ extension SlotSource {
     case .within(_, let call): call.functionName
     case .advisory(let call, _): call.functionName
     case .fact(let fact): fact.rawValue
-    case .size(let function, _): function.rawValue
+    case .size(let function, _, _): function.rawValue
     case .nextValue: "nextval"
     case .currentValue: "currval"
     case .lastValue: "lastval"

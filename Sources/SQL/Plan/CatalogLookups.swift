@@ -38,7 +38,7 @@ extension CatalogSnapshot {
   /// Its row in `pg_type`.
   package func oid(of type: DeclaredType) -> UInt32 {
     guard let domain = tables[type.id], domain.domain != nil else {
-      return SQLType(composite: type.id.rawValue, isArray: type.isArray).oid
+      return SQLType(composite: type.id.rawValue, isArray: type.isArray).catalogOID
     }
     return (type.isArray ? domain.partIDs[.rowArrayType] : nil) ?? type.id.rawValue
   }

@@ -20,7 +20,7 @@ package indirect enum SlotSource: Sendable {
   case cancelBackend(Expression)
   case terminateBackend(Expression)
   case blockingBackends(Expression)
-  case size(SizeFunction, Expression)
+  case size(SizeFunction, Expression, fork: Expression?)
   /// Of a sequence that is named by its id.
   case sequenceState(Expression, lastAlone: Bool)
   case cursorKey(cursor: String, TableID, place: Int)
@@ -53,8 +53,9 @@ package indirect enum SlotSource: Sendable {
   package var arguments: [Expression] {
     switch self {
     case .nextValue(let a), .currentValue(let a), .sleep(let a), .cancelBackend(let a), .terminateBackend(let a),
-      .blockingBackends(let a), .size(_, let a), .sequenceState(let a, _), .setSeed(let a):
+      .blockingBackends(let a), .sequenceState(let a, _), .setSeed(let a):
       [a]
+    case .size(_, let object, let fork): [object] + (fork.map { [$0] } ?? [])
     case .advisory(_, let keys), .distribute(let keys): keys
     case .exportSnapshot, .seededRandom: []
     case .routine(_, let arguments), .underSettings(_, let arguments): arguments
@@ -83,7 +84,7 @@ package indirect enum SlotSource: Sendable {
     case .cancelBackend: .cancelBackend(arguments[0])
     case .terminateBackend: .terminateBackend(arguments[0])
     case .blockingBackends: .blockingBackends(arguments[0])
-    case .size(let function, _): .size(function, arguments[0])
+    case .size(let function, _, _): .size(function, arguments[0], fork: arguments.dropFirst().first)
     case .sequenceState(_, let lastAlone): .sequenceState(arguments[0], lastAlone: lastAlone)
     case .node(let call, _): .node(call, arguments)
     case .resetStatements: .resetStatements(arguments)

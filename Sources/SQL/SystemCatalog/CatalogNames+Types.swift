@@ -8,7 +8,9 @@ import Values
 
 /// Composite types, collations, and the parts of extensions.
 extension CatalogNames {
-  package func fields(of composite: UInt32) -> [RecordValue.Field]? { catalog.tables[TableID(composite)]?.fields }
+  package func fields(of composite: UInt32) -> [RecordValue.Field]? {
+    catalog.tables[TableID(composite)]?.fields ?? views.rowType(of: composite)?.fields
+  }
 
   package func requireRules(of composite: UInt32, in values: [Datum]) throws(SQLError) {
     for (column, value) in zip(catalog.tables[TableID(composite)]?.visibleColumns ?? [], values) {
@@ -106,11 +108,18 @@ extension CatalogNames {
     return .text(try Collation.version(ofLocale: locale))
   }
 
-  /// The name for the mark of a collation, or of an extension's type.
+  /// The name for the mark of a collation, of an extension's type, or of a system relation's row type.
   func name(ofMark text: ArraySlice<UInt8>) -> String? {
     guard text.starts(with: "\"#".utf8), let oid = UInt32(SQLText.unquoted(text).dropFirst()) else { return nil }
-    guard let entry = TypeCatalog.entry(oid: oid), entry.kind.isOfExtension else { return collationName(oid) }
+    guard let entry = TypeCatalog.entry(oid: oid), entry.kind.isOfExtension else {
+      return collationName(oid) ?? name(ofSystemRows: SQLType(composite: oid))
+    }
     return qualifier(ofBuiltIn: oid) + entry.internalName
+  }
+
+  func name(ofSystemRows type: SQLType) -> String? {
+    guard let rows = type.composite.flatMap(views.rowType) else { return nil }
+    return (isOnPath(rows.schema) ? "" : rows.schema + ".") + rows.name + (type.kind == .record ? "" : "[]")
   }
 
   /// A built-in function with its schema, where a call names it without and the search path does not lead to it.

@@ -62,6 +62,7 @@ package final class CatalogNames: ObjectNames.Source {
         qualifier(ofType: $0) + naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded())
       }
         ?? catalog.declaredType(oid: oid).map { naming($0.mark) } ?? multirangeName(oid)
+        ?? SQLType(oid: oid).flatMap { name(ofSystemRows: $0) }
         ?? StandardDomain.allCases.first { $0.oid == oid }.map { "information_schema.\($0.rawValue)" }
     case .regnamespace: catalog.schemaName(oid).map(Deparser.quoted)
     case .regrole: facts.name(of: RoleID(oid), in: catalog).map(Deparser.quoted)

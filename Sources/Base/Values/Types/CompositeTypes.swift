@@ -24,9 +24,19 @@ extension SQLType {
   /// The catalog's object, of a composite type or of arrays of one.
   package var composite: UInt32? { if case .composite(let object) = modifier { object } else { nil } }
 
-  /// `pg_type.oid`.
-  package var oid: UInt32 {
-    composite.map { Self.compositeBase &+ 2 &* $0 &+ (kind == .record ? 0 : 1) } ?? kind.oid
+  /// Whether it is the row type of a system relation, or an array of one. The catalog has no object for such a relation.
+  package var isOfSystemRows: Bool { composite.map { $0 < 16_384 } ?? false }
+
+  /// What clients are told. `pg_type` does not list all rows of system relations, so they travel as `record`.
+  package var oid: UInt32 { isOfSystemRows ? kind.oid : catalogOID }
+
+  /// What the system catalogs call it, as `pg_type.oid`.
+  package var catalogOID: UInt32 {
+    guard let composite else { return kind.oid }
+    if isOfSystemRows, let builtIn = TypeCatalog.all.first(where: { $0.relation == composite }) {
+      return kind == .record ? builtIn.oid : builtIn.arrayOID
+    }
+    return Self.compositeBase &+ 2 &* composite &+ (kind == .record ? 0 : 1)
   }
 
   /// Without a length or a precision.

@@ -1,5 +1,6 @@
 import Expressions
 import Plan
+import Schema
 import SessionState
 import Syntax
 import Values
@@ -98,10 +99,13 @@ extension ExpressionBinder {
     return .placeholder(.subquery(number), type)
   }
 
-  /// Whether the statement's own `set_config` may change what the expression at hand gives: its role, time zone or styles.
+  /// Whether the statement's `set_config`, or that of a function or a trigger, may change what the expression at hand gives: its role, time zone or styles.
   private var maySeeOtherSettings: Bool {
-    context.sessionLog.setsBuiltIn && subqueries != nil && grouping == nil && clause != "GROUP BY"
-      && !isInFrame
+    (context.sessionLog.setsBuiltIn || context.sessionAccess?.indirectChanges == .builtIn) && mayCallSession
+  }
+
+  private var mayCallSession: Bool {
+    subqueries != nil && grouping == nil && clause != "GROUP BY" && !isInFrame
       && !context.isForDefinition && context.names == nil
       && context.calledFunctions == nil && !context.roles.isInPolicy && context.function == FunctionContext()
   }
@@ -142,6 +146,18 @@ extension ExpressionBinder {
       return value
     }
     return guardedCall(.underSettings(own, arguments), value.type, writtenAs: [value])
+  }
+
+  /// The defaults of a table's columns. Each row computes those anew that a change of a setting may concern.
+  mutating func defaults(of table: TableDescriptor) -> [ColumnSource] {
+    let sources = table.columns.map(ColumnSource.init(defaultOf:))
+    guard let access = context.sessionAccess, context.sessionLog.setsBuiltIn || access.indirectChanges != .nothing,
+      mayCallSession
+    else { return sources }
+    return sources.map { source in
+      guard case .value(let value) = source, value.volatility == .stable else { return source }
+      return .value(guardedCall(.underSettings(value, []), value.type, writtenAs: nil))
+    }
   }
 
   /// A call for each row that gets there.

@@ -1,6 +1,12 @@
 import Expressions
+import Keys
 import Syntax
 import Values
+
+extension ClusterVersion {
+  /// The functions for percentiles take an array of fractions.
+  fileprivate static let percentileArrays: UInt32 = 15
+}
 
 extension ExpressionBinder {
   /// `percentile_cont(0.5) WITHIN GROUP (ORDER BY x)`: a function over `array_agg(x ORDER BY x) FILTER (WHERE x IS NOT NULL)`.
@@ -31,12 +37,15 @@ extension ExpressionBinder {
     guard let written = call.arguments.first else { return .call(function, [values], result) }
     func percentile(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
       let fraction = try bindUnsettled(syntax)
-      guard fraction.type.kind.element == nil else {
-        throw .unsupported("\(name) of an array value", hint: "Write the fractions as ARRAY[…].", at: syntax.location)
+      if fraction.type.kind.element != nil, let floats = TypeKind.float8.array {
+        try context.catalog.requireUpgrade(for: "percentiles of an array value", to: ClusterVersion.percentileArrays)
+        let fractions = try coerce(fraction, to: SQLType(floats), .implicit, at: syntax.location)
+        return .call(function, [values, fractions], values.type)
       }
       return .call(function, [values, try coerce(fraction, to: .float8, .implicit, at: syntax.location)], result)
     }
     guard case .array(let fractions, _) = written, !fractions.isEmpty else { return try percentile(written) }
+    if case .array = fractions[0] { return try percentile(written) }
     var each: [Expression] = []
     for fraction in fractions { each.append(try percentile(fraction)) }
     let all = WhenClause(condition: .not(.isNull(values)), result: .call(.array, each, values.type))

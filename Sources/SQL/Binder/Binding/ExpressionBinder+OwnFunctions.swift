@@ -124,7 +124,7 @@ extension ExpressionBinder {
         "the query of the function \(call.function.name) in \(clause)",
         hint: """
           Here it has to be IMMUTABLE, and may read its arguments with functions such as unnest. Its query cannot have tables, joins, \
-          WITH, VALUES, windows, DISTINCT ON, grouping sets, OFFSET, UNION, INTERSECT or EXCEPT, nor values of a user's type such as an \
+          recursion, VALUES, windows, DISTINCT ON, grouping sets, OFFSET, UNION, INTERSECT or EXCEPT, nor values of a user's type such as an \
           enum, a composite type or an array of these.
           """,
         at: call.location)

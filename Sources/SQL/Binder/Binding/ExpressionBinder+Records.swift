@@ -42,6 +42,8 @@ extension ExpressionBinder {
       relation.fields == context.shapes.fields(of: record.type)
     {
       record = .call(.record, record.operands, context.rowType(of: relation))
+    } else if let type = context.systemRowType(of: row.scope, holding: record.type) {
+      record = .call(.record, record.operands, type)
     }
     return nulled(record, withoutRowOf: row.scope, values, at: syntax.location)
   }
@@ -115,7 +117,9 @@ extension ExpressionBinder {
     }
     let bound = try bindUnsettled(operand)
     if let field = fields(of: bound)?.first(where: { $0.name == name }) {
-      if let rowType = bound.type.composite { context.names?.note(field: name, of: rowType) }
+      if let rowType = bound.type.composite, !bound.type.isOfSystemRows {
+        context.names?.note(field: name, of: rowType)
+      }
       return field.value
     }
     if bound.type.kind == .record, bound.type.composite != nil {

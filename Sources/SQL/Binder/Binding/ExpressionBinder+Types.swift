@@ -12,7 +12,7 @@ extension ExpressionBinder {
   package func type(_ syntax: TypeNameSyntax) throws(SQLError) -> (SQLType, DeclaredType?) {
     let (type, declared) = try context.valueType(syntax)
     let provided = type.kind.isOfExtension ? (type.kind.element ?? type.kind).oid : nil
-    if let own = declared?.id ?? (provided ?? type.kind.ownObject).map({ TableID($0) }) {
+    if !type.isOfSystemRows, let own = declared?.id ?? (provided ?? type.kind.ownObject).map({ TableID($0) }) {
       context.names?.note(object: own, at: syntax.location)
     }
     return (type, declared)
@@ -63,6 +63,9 @@ extension BindingContext {
   /// A type that a column can have, also one that a user made.
   package func type(_ syntax: TypeNameSyntax) throws(SQLError) -> SQLType {
     let type = try valueType(syntax).type
+    if type.isOfSystemRows {
+      throw .unsupported("a column that holds rows of a system relation", hint: "Use to_jsonb.", at: syntax.location)
+    }
     if type.hasShape { try catalog.requireUpgrade(for: "columns of composite types") }
     return type
   }
@@ -83,7 +86,10 @@ extension BindingContext {
   /// A type that a value in a query can have.
   package func valueType(_ syntax: TypeNameSyntax) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
     let own = ownType(named: syntax.names)
-    if own == nil { try requireNoRefusedType(syntax) }
+    if own == nil {
+      try requireNoRefusedType(syntax)
+      if let system = systemRowType(syntax) { return system }
+    }
     var isMultirange = false
     let type = try ExpressionBinder.type(syntax, isOwn: own != nil) { names in
       if let own { return own.domain?.type ?? (own.hasOwnType ? SQLType(own.ownType) : rowType(of: own)) }

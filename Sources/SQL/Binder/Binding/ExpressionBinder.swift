@@ -474,9 +474,11 @@ package struct ExpressionBinder {
     if isAddress(bound, writtenAs: operand) {
       values = try values.map { value throws(SQLError) in try asAddress(value) }
     }
-    // Each of the types of text, and each collation, has an equality of its own.
-    let textKinds = Set(values.map(\.type).filter { $0.representation == .text }.map(\.kind)).subtracting([.unknown])
-    if bound.isVolatile || readsVolatileCall(bound) || textKinds.count > 1,
+    // Each pair of types, and each collation, has an equality of its own.
+    let own = bound.type.kind
+    let kinds = values.lazy.map(\.type.kind)
+    let isUniform = kinds.allSatisfy { $0 == .unknown || $0 == own && $0.hasSameOrder(as: own) }
+    if bound.isVolatile || readsVolatileCall(bound) || !isUniform,
       let tests = comparisons(operand, elements, values, at: location)
     {
       try rewind(to: before)
@@ -559,7 +561,13 @@ package struct ExpressionBinder {
       (name == "=" && !isAll) || (name == "<>" && isAll)
     else { return try compared(name, operand, withEachOf: array, isAll: isAll, at: location) }
     if let own = try ownMembership(operand, elements, isNegated: isAll, at: location) { return own }
+    let before = mark
     let test = try membership(operand, elements, at: location)
+    // The literals of a list take the operand's type, and those of an array do not. These types would compare them otherwise.
+    if case .inList(let value, _) = test, [.float4, .char, .citext].contains(value.type.kind) {
+      try rewind(to: before)
+      return try compared(name, operand, withEachOf: array, isAll: isAll, at: location)
+    }
     return isAll ? .not(test) : test
   }
 }

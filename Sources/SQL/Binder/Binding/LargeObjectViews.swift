@@ -79,18 +79,22 @@ extension BindingContext {
 }
 
 extension ExpressionBinder {
-  /// `obj_description(…, 'pg_largeobject')`, which has to read rows; nil for any other call.
+  /// An `obj_description` that may ask about a large object, and so has to read rows; nil for any other call.
   mutating func largeObjectComment(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
     guard call.name.last == "obj_description", call.arguments.count == 2, subqueries != nil else { return nil }
     var named = call.arguments[1]
     if case .cast(let operand, _, _) = named { named = operand }
-    guard case .constant(.string("pg_largeobject"), _) = named, context.catalog.table(.comments) != nil,
+    if case .constant(.string(let catalog), _) = named, catalog != "pg_largeobject" { return nil }
+    guard context.catalog.table(.comments) != nil,
       let builtIn = FunctionCatalog.functions(named: "obj_description").first(where: { $0.argumentTypes.count == 2 })
     else { return nil }
     let function = FunctionDescriptor(
       name: builtIn.name, parameters: builtIn.argumentTypes.map { .init(name: "", type: SQLType($0)) }, result: .text,
       returnsSet: false, columns: [],
-      body: "SELECT description FROM pg_catalog.pg_description WHERE objoid = $1 AND classoid = 2613", isStrict: false,
+      body: """
+        SELECT description FROM pg_catalog.pg_description WHERE objoid = $1 AND objsubid = 0
+          AND classoid = (SELECT oid FROM pg_catalog.pg_class WHERE relname = $2 AND relnamespace = 11)
+        """, isStrict: false,
       volatility: .stable)
     let object = TableDescriptor(
       .function(function), id: TableID(builtIn.id.rawValue), schema: "pg_catalog", name: builtIn.name)

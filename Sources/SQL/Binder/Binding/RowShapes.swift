@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Plan
 import Schema
 import Synchronization
 import Syntax
@@ -21,13 +22,22 @@ package final class RowShapes: Sendable {
 
   private let listing: Listing
   private let catalog: CatalogSnapshot
+  private let system: VirtualTables
 
-  init(_ catalog: CatalogSnapshot) { (self.catalog, listing) = (catalog, Listing()) }
+  convenience init(_ catalog: CatalogSnapshot, _ system: VirtualTables = VirtualTables([])) {
+    self.init(catalog, system, Listing())
+  }
 
-  private init(_ catalog: CatalogSnapshot, _ listing: Listing) { (self.catalog, self.listing) = (catalog, listing) }
+  private init(_ catalog: CatalogSnapshot, _ system: VirtualTables, _ listing: Listing) {
+    self.catalog = catalog
+    self.system = system
+    self.listing = listing
+  }
 
   /// The same list, with the composite types of another catalog.
-  package func with(_ other: CatalogSnapshot) -> RowShapes { other === catalog ? self : RowShapes(other, listing) }
+  package func with(_ other: CatalogSnapshot) -> RowShapes {
+    other === catalog ? self : RowShapes(other, system, listing)
+  }
 
   package func type(of fields: [Field], domains: [DeclaredType?] = []) -> SQLType {
     let shape = Shape(fields: fields, domains: domains.contains { $0 != nil } ? domains : [])
@@ -42,7 +52,9 @@ package final class RowShapes: Sendable {
 
   /// Nil for a type that is no row, or whose fields are not known.
   package func fields(of type: SQLType) -> [Field]? {
-    if type.kind == .record, let object = type.composite { return catalog.tables[TableID(object)]?.fields }
+    if type.kind == .record, let object = type.composite {
+      return catalog.tables[TableID(object)]?.fields ?? system.rowType(of: object)?.fields
+    }
     guard type.kind == .record, case .shape(let number) = type.modifier else { return nil }
     return listing.known.withLock { Int(number) < $0.list.count ? $0.list[Int(number)].fields : nil }
   }

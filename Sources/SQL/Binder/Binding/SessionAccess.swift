@@ -51,6 +51,10 @@ struct SessionAccess: Sendable {
   var callsWriter = false
   /// Whether the query of a volatile function is part of it, which would miss such writes.
   var hasVolatileQuery = false
+  /// The volatile functions with statements that it calls.
+  var routines: Set<TableID> = []
+  /// What these, and the triggers that fire between its rows, do to settings.
+  var indirectChanges = SettingChanges.Reach.nothing
 
   var readsOwnChanges: Bool { reads.overlaps(changes) }
 
@@ -62,6 +66,7 @@ struct SessionAccess: Sendable {
     case .routine, .fold: if call.isVolatile { (changes, callsWriter) = (.all, true) }
     default: break
     }
+    if call.isVolatile, let routine = call.routineID { routines.insert(routine) }
   }
 }
 
@@ -91,6 +96,14 @@ extension SlotSource {
     case .routine(let call, _) where call.function.volatility == .stable: .settings
     case .underSettings, .fact(.schema): .settings
     default: SessionValues()
+    }
+  }
+
+  fileprivate var routineID: TableID? {
+    switch self {
+    case .within(_, let call): call.routineID
+    case .routine(let call, _), .fold(let call, _, _, _): call.id
+    default: nil
     }
   }
 
@@ -124,6 +137,17 @@ extension BindingContext {
     let hasEarlyEffect = plan.slots.contains(where: \.isVolatile)
     if !access.changes.isEmpty, syntax.writtenRelations.contains(where: { defaultsReadSettings(of: $0.relation) }) {
       access.reads.add(.settings)
+    }
+    if plan.runsRoutines, !isForDefinition, names == nil, !syntax.isOneCall {
+      let tables = syntax.writtenRelations.compactMap { object($0.relation) }
+      access.indirectChanges = SettingChanges.reach(of: access.routines, writing: tables, in: self)
+      if access.indirectChanges != .nothing { access.changes.add(.settings) }
+      if access.indirectChanges == .builtIn
+        || access.indirectChanges == .own
+          && syntax.writtenRelations.contains(where: { defaultsReadSettings(of: $0.relation) })
+      {
+        access.reads.add(.settings)
+      }
     }
     // An expression that stands before the call gets its settings in the next row.
     if sessionLog.setsBuiltIn, !syntax.computesEachCallOnce { access.reads.add(.settings) }
@@ -185,6 +209,16 @@ extension StatementSyntax {
     case .merge(let merge): return parts(merge.with) + [(merge.relation, true)]
     case .explain(let inner, _): return inner.writtenRelations
     default: return []
+    }
+  }
+
+  /// Whether it computes nothing behind the call of one function.
+  fileprivate var isOneCall: Bool {
+    switch self {
+    case .select(let select):
+      if select.items.count == 1, case .call = select.items[0].value { computesEachCallOnce } else { false }
+    case .call: true
+    default: false
     }
   }
 

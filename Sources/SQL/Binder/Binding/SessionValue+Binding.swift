@@ -43,7 +43,10 @@ extension SessionValue {
       if self == .processID { context.sessionUse.note() }
       return .constant(value(of: known, in: context), type)
     } else if self == .schemas, context.roles.hasOwnPath {
-      throw .unsupported("current_schemas of a variable, in a function with its own search path,")
+      // The session does not know the path of a function whose body is part of the statement.
+      let results = [true, false].map { Expression.constant(value(of: [.bool($0)], in: context), type) }
+      let clauses = zip([arguments[0], .not(arguments[0])], results).map { WhenClause(condition: $0, result: $1) }
+      return .when(clauses, otherwise: nil, type)
     }
     return .call(FunctionID(rawValue), arguments, type)
   }

@@ -24,7 +24,7 @@ extension StatementBinder {
         ? try bindInsertQuery(select, syntax, table)
         : .values(try bindInsertRows(select.values, syntax, table))
     } else {
-      source = .values([defaults(of: table)])
+      source = .values([table.columns.map(ColumnSource.init(defaultOf:))])
     }
     context.authorize(defaultsOf: source, in: table)
     let scope = inWrittenOrder(try targetScope(table, syntax.relation), of: table)
@@ -104,19 +104,14 @@ extension StatementBinder {
     return position
   }
 
-  /// What each column of a table gets where no value is given.
-  private func defaults(of table: TableDescriptor) -> [ColumnSource] {
-    table.columns.map(ColumnSource.init(defaultOf:))
-  }
-
   /// - Parameter given: for values that read a row.
   mutating func bindInsertRows(
     _ rows: [[ExpressionSyntax]], _ syntax: InsertSyntax, _ table: TableDescriptor, by given: ExpressionBinder? = nil
   ) throws(SQLError) -> [[ColumnSource]] {
     let listed = try positions(of: syntax.columns, in: table)
-    let defaults = defaults(of: table)
     subqueries = []
     var binder = given ?? rowFreeBinder(clause: "VALUES")
+    let defaults = binder.defaults(of: table)
     var bound: [[ColumnSource]] = []
     bound.reserveCapacity(rows.count)
     let rows = try rows.map { row throws(SQLError) in
@@ -184,8 +179,10 @@ extension StatementBinder {
     let plan = try bindSelect(select, literals: Rule.literalsTakeColumnTypes.holds ? literals : [])
     let targets = try insertTargets(
       listed, forValues: plan.visibleCount, at: select.items.last?.location, syntax, table)
-    var sources = defaults(of: table)
     var binder = self.binder(clause: "INSERT")
+    // The defaults and the casts to the columns' types may have to follow settings.
+    if context.sessionAccess != nil { binder.subqueries = [] }
+    var sources = binder.defaults(of: table)
     var parts = PartsOfColumns()
     for (index, target) in targets.enumerated() {
       let column = table.columns[target]

@@ -96,6 +96,10 @@ package struct StatementBinder {
       let plan = try bindSelect(select)
       return try finished(.select(plan), columns: plan.columns)
     case .insert, .update, .delete, .merge:
+      if case .update(let update) = syntax, let query = try query(changingSettings: update) {
+        let plan = try bindSelect(query)
+        return try finished(.select(plan), columns: plan.columns)
+      }
       let (body, columns) = try bindChange(syntax)
       addChildChangesToBody()
       return try finished(body, columns: columns)

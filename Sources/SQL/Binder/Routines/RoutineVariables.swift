@@ -166,7 +166,7 @@ extension ExpressionBinder {
 
 extension StatementBinder {
   /// Brings a trigger's transition tables into reach, as tables of WITH.
-  mutating func bindTransitionTables() throws(SQLError) {
+  package mutating func bindTransitionTables() throws(SQLError) {
     for (name, variable) in context.arguments?.tables ?? [] {
       let rows = FunctionCallSyntax(name: ["pg_catalog", "unnest"], arguments: [.parameter(variable + 1, at: nil)])
       let query = SelectSyntax(

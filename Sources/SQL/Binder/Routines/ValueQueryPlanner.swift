@@ -6,7 +6,7 @@ import Values
 
 /// Turns a subquery that reads no table into an expression, which tablets can evaluate (`ValueQuery`).
 ///
-/// It takes one call of functions in FROM, or a subquery there, with conditions, groups, an order and a constant limit.
+/// It takes one call of functions in FROM, or a subquery or a table of WITH there, with conditions, groups, an order and a constant limit.
 struct ValueQueryPlanner {
   /// What the collation of a user has for its id in a coded query, which holds the whole definition.
   fileprivate static let namelessCollationOID: UInt32 = 1 << 28
@@ -67,6 +67,9 @@ struct ValueQueryPlanner {
     switch source {
     case .nothing: break
     case .subquery(let inner): add(inner)
+    case .common(let table):
+      // Such a query is immutable, so each place that reads it may compute it again.
+      if case .query(let inner) = table.rows { add(inner) } else { isPossible = false }
     case .functions(let functions, let hasOrdinality):
       let calls = functions.map { ValueQuery.Expansion(settled($0.call, values), columns: 0..<$0.types.count) }
       let all = RowPipeline(filter: nil, output: .rows(projection: Self.columns(source.types), limit: nil))

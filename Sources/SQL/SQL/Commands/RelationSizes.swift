@@ -12,9 +12,17 @@ final class RelationSizes {
   private var known: (statementTime: Int64, sizes: [TableID: UInt64])?
 
   /// - Parameter object: an id, or the name of a database or tablespace.
-  func size(_ function: SizeFunction, of object: Datum, in session: isolated SQLSession) async throws(SQLError) -> Datum
+  func size(_ function: SizeFunction, of object: Datum, fork: String, in session: isolated SQLSession)
+    async throws(SQLError) -> Datum
   {
     if object.isNull { return .null }
+    // A relation has further files in PostgreSQL, such as its map of free space.
+    if ["fsm", "vm", "init"].contains(fork) { return .int8(0) }
+    guard fork == "main" else {
+      throw SQLError(
+        .invalidParameterValue, "invalid fork name",
+        hint: "Valid fork names are \"main\", \"fsm\", \"vm\", and \"init\".")
+    }
     switch function {
     case .database:
       guard let database = try databaseName(object, session) else { return .null }

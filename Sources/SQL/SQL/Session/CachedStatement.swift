@@ -179,19 +179,19 @@ final class CachedStatement {
     let plan = try StatementBinder.plan(statement, given: given, context: context)
     if context.arguments == nil { try plan.columns?.requireSendable() }
     guard statement.parameterCount > 0 else { return plan }
+    // These have the parameters of their query.
+    var inner = statement
     switch statement.syntax {
-    case .declareCursor(let cursor):
-      // Its parameters are those of its query.
-      var inner = statement
-      inner.syntax = cursor.query
-      let query = try bind(inner, given: given, context: context)
-      return BoundStatement(
-        body: plan.body, parameterTypes: Array(query.parameterTypes.prefix(query.userParameterCount)),
-        userParameterCount: query.userParameterCount, slots: [], columns: nil, isReusable: query.isReusable)
-    case .createTableAs:
-      throw .unsupported("CREATE TABLE AS with parameters", hint: "Create the table, and fill it with INSERT … SELECT.")
+    case .declareCursor(let cursor): inner.syntax = cursor.query
+    case .createTableAs(let create) where create.isMaterializedView:
+      throw SQLError(.featureNotSupported, "materialized views may not be defined using bound parameters")
+    case .createTableAs(let create): inner.syntax = .select(create.query)
     default: return plan
     }
+    let query = try bind(inner, given: given, context: context)
+    return BoundStatement(
+      body: plan.body, parameterTypes: Array(query.parameterTypes.prefix(query.userParameterCount)),
+      userParameterCount: query.userParameterCount, slots: [], columns: nil, isReusable: query.isReusable)
   }
 
   private func keep(

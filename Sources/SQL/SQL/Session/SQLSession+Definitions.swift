@@ -1,6 +1,7 @@
 import Binder
 import Definitions
 import Executor
+import Expressions
 import Keys
 import Operations
 import Runtime
@@ -33,9 +34,15 @@ extension SQLSession {
 extension SQLSession {
   func definer(_ execution: Execution, sink: any ResultSink) -> Definer {
     let text = execution.statement.text
+    let parameters = execution.executor.evaluation.parameters
+    var variables = execution.statement.arguments.flatMap { $0.values == nil ? nil : $0 }
+    if variables == nil, execution.bound.userParameterCount > 0 {
+      // The query of `CREATE TABLE AS` is bound with the values of its parameters.
+      variables = execution.statement.arguments ?? RoutineVariables(VariableNames(), conflict: .useColumn)
+      variables?.values = zip(parameters, execution.bound.parameterTypes).map { .constant($0, $1) }
+    }
     let session = SessionOfDefinition(
-      session: self, sourceText: text, parameters: execution.executor.evaluation.parameters, sink: sink,
-      variables: execution.statement.arguments.flatMap { $0.values == nil ? nil : $0 })
+      session: self, sourceText: text, parameters: parameters, sink: sink, variables: variables)
     var executor = execution.executor
     attachValues(to: &executor, sink: sink)
     return Definer(
@@ -85,7 +92,7 @@ private struct SessionOfDefinition: DefiningSession {
   let parameters: [Datum]
   let sink: any ResultSink
   var dialectOfNewDatabases: Dialect { session.limits.dialectOfNewDatabases }
-  /// Of the function whose `CREATE TABLE AS` it is.
+  /// Of a `CREATE TABLE AS`: its parameters, or the variables of its function.
   let variables: RoutineVariables?
 
   private func ask<T: Sendable>(_ body: @Sendable (isolated SQLSession) throws(SQLError) -> T) throws(SQLError) -> T {
@@ -116,6 +123,10 @@ private struct SessionOfDefinition: DefiningSession {
   func writing(_ executor: Executor) -> Executor { session.assumeIsolated { $0.writing(executor, sink: sink) } }
   func runDeferredChecks(of table: TableID) async throws(SQLError) {
     try await session.runDeferred(.checks(of: [table]))
+  }
+
+  func hasDeferredTriggers(of table: TableID) -> Bool {
+    session.assumeIsolated { $0.transaction?.deferred?.events.hasTriggers(of: table) ?? false }
   }
 
   func requireRight(toTerminate processID: Int32) async throws(SQLError) {

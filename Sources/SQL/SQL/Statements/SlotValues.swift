@@ -206,8 +206,9 @@ struct SlotValues {
     case .notify(let channel, let payload):
       try session.notify(channel: try await text(channel) ?? "", payload: try await text(payload) ?? "")
       return .text("")
-    case .size(let function, let object):
-      return try await session.sizes.size(function, of: try await evaluate(object), in: session)
+    case .size(let function, let object, let fork):
+      guard let fork = try await text(fork ?? .constant(.text("main"), .text)) else { return .null }
+      return try await session.sizes.size(function, of: try await evaluate(object), fork: fork, in: session)
     case .node(let change, let arguments):
       try session.rights(in: function).requireSuperuser(to: "change or check nodes, tablets or the cluster")
       let values = try await self.values(of: arguments)

@@ -343,11 +343,14 @@ final class StatementRun {
   /// The attempt lasts until a query has its first rows. A `LockingCursor` has found them, and must not lock them yet.
   private func end(selecting rows: any Operator, _ session: isolated SQLSession) -> Wait? {
     let columns = execution.plan.columns
+    // `UPDATE pg_settings` runs as a query.
+    let (tag, count): (CommandTag, Int?) =
+      if case .update = execution.statement.statement.syntax { (.update, 0) } else { (.select, nil) }
     if rows is ListedRows || rows is LockingCursor || rows is LazyCursor {
-      return end(with: .rows(rows, columns: columns, .select, count: nil), session)
+      return end(with: .rows(rows, columns: columns, tag, count: count), session)
     }
     return Wait { () throws(SQLError) in
-      self.end(with: .rows(try await rows.started(), columns: columns, .select, count: nil), session)
+      self.end(with: .rows(try await rows.started(), columns: columns, tag, count: count), session)
     }
   }
 

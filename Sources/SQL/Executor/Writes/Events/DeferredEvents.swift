@@ -40,6 +40,9 @@ package final class DeferredEvents: @unchecked Sendable {
 
   package var isEmpty: Bool { pending.isEmpty }
   package var hasTriggers: Bool { pending.contains { entries[$0].event.reaction.isTrigger } }
+  package func hasTriggers(of table: TableID) -> Bool {
+    pending.contains { entries[$0].event.reaction.isTrigger && entries[$0].event.reaction.table.id == table }
+  }
   /// Whether `SET CONSTRAINTS` has run.
   package var hasModes: Bool { modes.areAllDeferred != nil || !modes.named.isEmpty }
 

@@ -110,6 +110,10 @@ BEGIN
 INSERT INTO entries VALUES (1)
 SET CONSTRAINTS balanced IMMEDIATE -- fails
 ROLLBACK
+BEGIN
+INSERT INTO entries VALUES (1)
+DROP TABLE entries -- fails
+ROLLBACK
 SELECT count(*) FROM entries
 -- Views
 CREATE VIEW shown AS SELECT id, upper(body) AS body FROM docs

@@ -12,6 +12,12 @@ CREATE TABLE keyed (a int, b int GENERATED ALWAYS AS (a) PRIMARY KEY) -- fails
 CREATE TABLE copied (LIKE boxes INCLUDING GENERATED)
 CREATE TABLE plain (LIKE boxes)
 SELECT attrelid::regclass, attname, attgenerated FROM pg_attribute WHERE attrelid IN ('boxes'::regclass, 'copied'::regclass, 'plain'::regclass) AND attnum > 0 AND NOT attisdropped
+-- A virtual column is computed in its new type, and a stored one is converted.
+CREATE TABLE shares (id int PRIMARY KEY, third numeric(6, 1) GENERATED ALWAYS AS (id / 3.0) VIRTUAL, whole int GENERATED ALWAYS AS (id / 4.0) VIRTUAL, kept int GENERATED ALWAYS AS (id / 4.0) STORED)
+INSERT INTO shares VALUES (1), (2)
+ALTER TABLE shares ALTER third TYPE numeric, ALTER whole TYPE numeric(6, 2), ALTER kept TYPE numeric(6, 2)
+INSERT INTO shares VALUES (3), (5)
+SELECT * FROM shares
 -- SET EXPRESSION fires no trigger, and keeps indexes and constraints.
 CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'fired'; END $$
 CREATE TRIGGER refuse BEFORE UPDATE ON boxes FOR EACH ROW EXECUTE FUNCTION refuse()
