@@ -6,11 +6,16 @@ package enum RDBType: UInt8 {
   case listZiplist, intset, sortedSetZiplist, hashZiplist, listOfZiplists, stream1, hashListpack, sortedSetListpack
   case listOfListpacks, stream2, setListpack, stream3, valkeyExpiringHash
   case expiringHash = 24
-  case expiringHashListpack, stream4, stream5
+  case expiringHashListpack, stream4, stream5, array
+  /// Hashes whose fields are those of a template. A payload has the template before the values, and a file has its number.
+  case templateAndListpack, numberedTemplateListpack, templateAndValues, numberedTemplateValues
+  case bitmap, expiringSetListpack, expiringSet
 }
 
 /// The first byte of a record that is no key.
 enum Opcode: UInt8 {
+  case noEviction = 241
+  case template
   case slotSizes = 244
   case library
   case moduleData = 247
@@ -22,10 +27,13 @@ enum RDBVersion {
   static var written: Int { 10 }
   /// That of Redis 7.4, the first one with fields that expire.
   static var expiringFields: Int { 12 }
+  /// Valkey's own versions begin here.
   static var valkey: Int { 80 }
 
-  static func requireKnown(_ version: Int) throws {
-    guard (1...14).contains(version) || version == valkey else { throw RDBError.unknown("version \(version)") }
+  /// A release raises its version for each new type of record, even if no key has that type. The known types keep their form, so
+  /// only an unknown record is a reason to refuse a later version.
+  static func requirePlausible(_ version: Int) throws {
+    guard (1..<1000).contains(version) else { throw RDBError.unknown("version \(version)") }
   }
 }
 

@@ -1,7 +1,7 @@
 /// Reads a file record by record. The checksum comes last, so only the end shows that the records were right.
 package struct RDBReader {
   private let input: RDBInput
-  private let values: ValueReader
+  private var values: ValueReader
   private var database = 0
   /// The database in which a replica runs the commands that follow the file.
   package private(set) var replicatedDatabase = 0
@@ -14,7 +14,7 @@ package struct RDBReader {
     guard header.count == 9, let name = ["REDIS", "VALKEY"].first(where: { header.starts(with: $0.utf8) }),
       let version = Int(Bytes(header.dropFirst(name.count)).text)
     else { throw RDBError.otherFormat }
-    try RDBVersion.requireKnown(version)
+    try RDBVersion.requirePlausible(version)
     values = ValueReader(input: input, version: version)
   }
 
@@ -41,6 +41,8 @@ package struct RDBReader {
         let value = try input.string()
         if name.text == "repl-stream-db" { replicatedDatabase = Int(value.text) ?? 0 }
       case .moduleData: _ = try values.skipModuleData()
+      case .template: try values.readTemplate()
+      case .noEviction: break
       case .frequency: _ = try input.byte()
       case .idleTime: try input.skipNumbers(1)
       case .databaseSizes: try input.skipNumbers(2)
@@ -68,7 +70,7 @@ package struct RDBPayload {
     var sum = Checksum()
     sum.add(bytes.dropLast(8))
     guard try footer.unsigned(8) == sum.value else { throw RDBError.wrongChecksum }
-    try RDBVersion.requireKnown(version)
+    try RDBVersion.requirePlausible(version)
     values = ValueReader(input: RDBInput(bytes.dropLast(10), hold: hold), version: version)
   }
 

@@ -72,7 +72,7 @@ package enum RDBError: Error, Equatable, CustomStringConvertible {
     case .truncated: "it ends too early, so it is incomplete or damaged"
     case .wrongChecksum: "it is damaged: its checksum is wrong"
     case .damaged(let what): "it is damaged: \(what)"
-    case .unknown(let what): "it has \(what), so it is newer than Redis 8.8 and Valkey 9.1, or damaged"
+    case .unknown(let what): "it has \(what), so it is newer than Redis 8.12 and Valkey 9.1, or damaged"
     }
   }
 }

@@ -2,11 +2,18 @@
 struct ValueReader {
   let input: RDBInput
   let version: Int
+  /// The fields of hashes, by the numbers that a file has given them.
+  private var templates: [Int: [Bytes]] = [:]
+
+  init(input: RDBInput, version: Int) {
+    self.input = input
+    self.version = version
+  }
 
   func type(_ code: UInt8) throws -> RDBType {
     // Redis and Valkey give the numbers from 22 on different meanings.
     guard let type = RDBType(rawValue: code),
-      code < 22 || (type == .valkeyExpiringHash) == (version == RDBVersion.valkey)
+      code < 22 || (type == .valkeyExpiringHash) == (version >= RDBVersion.valkey)
     else { throw RDBError.unknown("a record of type \(code)") }
     return type
   }
@@ -51,6 +58,16 @@ struct ValueReader {
       let columns = try columns(2, type == .sortedSetZiplist ? .ziplist : .listpack)
       return .sortedSet(members: columns[0], scores: columns[1].map { Double($0.text) ?? .nan })
     case .stream1, .stream2, .stream3, .stream4, .stream5: return try StreamReader(input: input, type: type).value()
+    case .templateAndListpack, .numberedTemplateListpack, .templateAndValues, .numberedTemplateValues:
+      return try hashOfTemplate(type)
+    case .expiringSet, .expiringSetListpack: return try expiringSet(type)
+    case .array:
+      try skipArray()
+      return .foreign("an array")
+    case .bitmap:
+      try input.skipNumbers(1)
+      _ = try input.string()
+      return .foreign("a compressed bitmap")
     case .module: return .foreign("a value of the module type \(try skipModuleData())")
     }
   }
@@ -69,6 +86,58 @@ struct ValueReader {
       return pair
     }
     return .hash(fields: pairs.map(\.field), values: pairs.map(\.value), expiries: expiries)
+  }
+
+  mutating func readTemplate() throws {
+    let number = try input.count()
+    try require(templates.updateValue(input.list(input.string), forKey: number) == nil, else: "a template occurs twice")
+  }
+
+  /// A listpack of values begins with the number of their template.
+  private func hashOfTemplate(_ type: RDBType) throws -> RDBValue {
+    var fields: [Bytes]?
+    switch type {
+    case .numberedTemplateListpack: break
+    case .numberedTemplateValues: fields = templates[try input.count()]
+    default:
+      let form = try input.number()
+      try require(form <= 1, else: "a template has no known form")
+      fields = try form == 0 ? Packing.listpack.items(from: input) : input.list(input.string)
+    }
+    let isPacked = type == .templateAndListpack || type == .numberedTemplateListpack
+    let packed = isPacked ? try Packing.listpack.items(from: input) : []
+    if type == .numberedTemplateListpack { fields = packed.first.flatMap { Int($0.text) }.flatMap { templates[$0] } }
+    guard let fields else { throw RDBError.damaged("a hash lacks its template") }
+    let values = try isPacked ? Array(packed.dropFirst()) : fields.map { _ in try input.string() }
+    try require(values.count == fields.count, else: "a field or member lacks its value")
+    return .hash(fields: fields, values: values)
+  }
+
+  /// A set keeps this encoding after its last expiry is gone. Zero stands for none.
+  private func expiringSet(_ type: RDBType) throws -> RDBValue {
+    _ = try input.signed(8)
+    let members: [(expires: Bool, name: Bytes)]
+    if type == .expiringSet {
+      members = try input.list { (try input.number() != 0, try input.string()) }
+    } else {
+      let columns = try columns(2, .listpack)
+      members = zip(columns[1], columns[0]).map { ($0.text != "0", $1) }
+    }
+    return members.contains(where: \.expires) ? .foreign("a set whose members expire") : .set(members.map(\.name))
+  }
+
+  /// Its count, perhaps the place of the next insertion, and then each element with its index and its kind.
+  private func skipArray() throws {
+    let count = try input.count()
+    if try input.number() != 0 { try input.skipNumbers(1) }
+    for _ in 0..<count {
+      try input.skipNumbers(1)
+      switch try input.number() {
+      case 0, 3: _ = try input.string()
+      case 1, 2: _ = try input.bytes(8)
+      default: throw RDBError.damaged("an element of an array has no known form")
+      }
+    }
   }
 
   private func expiry(_ time: Int?) throws -> Int {

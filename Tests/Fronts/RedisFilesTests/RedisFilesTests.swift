@@ -74,11 +74,41 @@ struct RedisFilesTests {
     #expect(values(try records(Self.ancient)) == expected)
   }
 
+  @Test(
+    "a file of a later version is read if its records are known", arguments: ["REDIS0015", "REDIS0019", "VALKEY081"])
+  func laterVersions(header: String) throws {
+    let file = try sample("redis-7.0")
+    #expect(try records(Array(header.utf8) + file[9...].dropLast(8) + repeatElement(0, count: 8)) == records(file))
+  }
+
+  @Test("the encodings of Redis 8.10 and 8.12 are read, or passed over")
+  func laterEncodings() throws {
+    /// As a string, of one-letter texts and small numbers.
+    func listpack(_ items: UInt8...) -> [UInt8] {
+      let body = items.flatMap { $0 < 97 ? [$0, 1] : [0x81, $0, 2] }
+      return [UInt8(body.count + 7), UInt8(body.count + 7), 0, 0, 0, UInt8(items.count), 0] + body + [0xff]
+    }
+    let eight = [UInt8](repeating: 0, count: 8)
+    let pieces: [[UInt8]] = [
+      Array("REDIS0017".utf8), [242, 7, 2, 1, 97, 1, 98],
+      [29, 1, 65, 0], listpack(97, 98), listpack(3, 1, 2), [241, 30, 1, 66], listpack(7, 1, 2),
+      [31, 1, 67, 1, 2, 1, 97, 1, 98, 1, 49, 1, 50], [32, 1, 68, 7, 1, 49, 1, 50],
+      [28, 1, 69, 2, 1, 5, 0, 3, 1, 97, 5, 1], eight, [33, 1, 70, 9, 2, 0, 0],
+      [34, 1, 71], eight, listpack(97, 0), [35, 1, 72], eight, [2, 5, 1, 97, 0, 1, 98], [0xff], eight,
+    ]
+    let hash = RDBValue.hash(fields: words("a b"), values: words("1 2"))
+    let expected: [String: RDBValue] = [
+      "A": hash, "B": hash, "C": hash, "D": hash, "E": .foreign("an array"), "F": .foreign("a compressed bitmap"),
+      "G": .set(words("a")), "H": .foreign("a set whose members expire"),
+    ]
+    #expect(values(try records(pieces.flatMap { $0 })) == expected)
+  }
+
   @Test("a foreign, newer, cut or changed file says so")
   func errors() throws {
     var file = try sample("redis-7.0")
     #expect(throws: RDBError.otherFormat) { try records([0x1f, 0x8b] + file) }
-    #expect(throws: RDBError.unknown("version 15")) { try records(Array("REDIS0015".utf8) + file[9...]) }
+    #expect(throws: RDBError.unknown("a record of type 40")) { try records(Array("REDIS0019".utf8) + [40]) }
     #expect(throws: RDBError.self) { try records(file + [10]) }
     for count in stride(from: file.count - 1, to: 9, by: -5) {
       #expect(throws: RDBError.truncated) { try records(Array(file[..<count])) }
