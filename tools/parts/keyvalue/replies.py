@@ -1,6 +1,8 @@
 """When two replies agree: Redis leaves the order of some open, and the time to live depends on the clock."""
 
+from collections.abc import Collection
 from dataclasses import replace
+from functools import partial
 
 from .client import Command, Reply
 from .commands import RELAYS
@@ -25,8 +27,10 @@ def in_order(words: Command, reply: Reply) -> Reply:
     return replace(reply, items=tuple(item for group in groups for item in group))
 
 
-def same_figures(theirs: Reply, ours: Reply, label: bytes = b"") -> bool:
+def same_figures(theirs: Reply, ours: Reply, label: bytes = b"", *, unjudged: Collection[bytes]) -> bool:
     """For XINFO and XPENDING, whose times depend on the clock, and whose figures of a tree depend on the storage."""
+    if label in unjudged:
+        return True
     if theirs.kind == ours.kind == ":" and label in (b"idle", b"seen-time", b"radix-tree-keys", b"radix-tree-nodes"):
         return label.startswith(b"radix") or abs(int(theirs.text) - int(ours.text)) <= TOLERANCES[b"PTTL"]
     labels = [b"", *(item.text for item in theirs.items)]
@@ -34,10 +38,10 @@ def same_figures(theirs: Reply, ours: Reply, label: bytes = b"") -> bool:
     if [item.kind for item in theirs.items[-2:]] == [":", ":"]:
         labels[-3] = b"idle"
     is_alike = (theirs.kind, theirs.text, len(theirs.items)) == (ours.kind, ours.text, len(ours.items))
-    return is_alike and all(map(same_figures, theirs.items, ours.items, labels))
+    return is_alike and all(map(partial(same_figures, unjudged=unjudged), theirs.items, ours.items, labels))
 
 
-def agree(words: Command, theirs: Reply, ours: Reply, with_texts: bool) -> bool:
+def agree(words: Command, theirs: Reply, ours: Reply, with_texts: bool, unjudged: Collection[bytes] = ()) -> bool:
     words = subject(words)
     if theirs.kind != ours.kind or len(theirs.items) != len(ours.items):
         return False
@@ -48,7 +52,7 @@ def agree(words: Command, theirs: Reply, ours: Reply, with_texts: bool) -> bool:
     if theirs.items and words[0].upper() in FIELD_TIMES:
         return all(agree((words[0][1:],), *pair, with_texts) for pair in zip(theirs.items, ours.items, strict=True))
     if words[0].upper() in (b"XINFO", b"XPENDING"):
-        return same_figures(theirs, ours)
+        return same_figures(theirs, ours, unjudged=unjudged)
     # Only Redis caches a count in a HyperLogLog.
     if theirs.text.startswith(b"HYLL"):
         return theirs.text[:8] + theirs.text[16:] == ours.text[:8] + ours.text[16:]

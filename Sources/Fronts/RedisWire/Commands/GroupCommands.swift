@@ -132,11 +132,13 @@ enum GroupCommands {
     let entries = try stream.entries(from: next, limit: options.limit)
     let ids = entries.map(StreamID.init(of:))
     if ids.isEmpty { return [] }
-    let oldest = group.readCount == nil || ids[0] <= stream.greatestDeletedID ? try stream.firstID() : .zero
+    let oldest = try stream.firstID()
     return try stream.space.steps.once {
       var group = group
       for id in ids {
-        let counted = id > stream.greatestDeletedID ? group.readCount.map { min($0, .max - 1) + 1 } : nil
+        // The group's count misses the entries that were trimmed or deleted before it came to them.
+        let hasGap = group.lastID < oldest || group.lastID <= stream.greatestDeletedID
+        let counted = hasGap ? nil : group.readCount.map { min($0, .max - 1) + 1 }
         group.readCount = counted ?? stream.addedCount(through: id, first: oldest)
         group.lastID = id
       }

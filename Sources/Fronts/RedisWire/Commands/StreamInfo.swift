@@ -55,9 +55,9 @@ enum StreamInfo {
   }
 
   private static func progress(of group: ConsumerGroup, in stream: Stream, first: StreamID) -> [Reply] {
-    // The group's count does not give the lag where an entry that it has not read may have been deleted.
-    let hasGap = stream.head.size > 0 && max(first, group.lastID) <= stream.greatestDeletedID
-    let counted = hasGap || stream.addedCount == 0 ? nil : group.readCount
+    // The group's count does not give the lag where an entry that it has not read may have been trimmed or deleted.
+    let hasGap = group.lastID < first || group.lastID <= stream.greatestDeletedID
+    let counted = stream.head.size == 0 ? stream.addedCount : hasGap ? nil : group.readCount
     let lag = (counted ?? stream.addedCount(through: group.lastID, first: first)).map { stream.addedCount &- $0 }
     return fields([
       "last-delivered-id": .bulk(group.lastID.text), "entries-read": group.readCount.map(Reply.integer) ?? .null,
