@@ -63,20 +63,29 @@ final class RedisServices: Sendable {
     if !outcome.readyKeys.isEmpty { await blocked.announce(outcome.readyKeys) }
   }
 
-  /// Only `UNKNOWN` leaves open whether the request has taken effect.
+  /// Only `UNKNOWN` leaves open whether the request has taken effect. An outage is `LOADING`, since clients take that for a lost
+  /// connection, which their programs outlast. They take `TRYAGAIN` for a mistake in the command.
   func reply(for error: any Error) -> Reply {
     if let error = error as? CommandError { return error.reply }
-    guard let error = error as? SQLError else { return .error("TRYAGAIN the node is stopping; nothing was changed") }
+    guard let error = error as? SQLError else { return .error("LOADING the node is stopping; nothing was changed") }
     switch error.state {
     case .statementCompletionUnknown:
       counters.add(.unknownOutcomes)
-      return .error("UNKNOWN the command may or may not have taken effect: \(error.message)")
+      return .error("\(Reply.unknownOutcome): \(error.message)")
+    case .cannotConnectNow, .adminShutdown: return .error("LOADING \(error.message); nothing was changed")
     case SQLError.writeOnStandby.state: return CommandError.readOnly.reply
     case .outOfMemory, .diskFull: return .error("OOM \(error.message); nothing was changed")
     default:
-      let passing: [SQLState] = [.cannotConnectNow, .insufficientResources, .lockNotAvailable, .queryCanceled]
+      let passing: [SQLState] = [.insufficientResources, .lockNotAvailable, .queryCanceled]
       let mayPass = error.isTransient || passing.contains(error.state)
       return .error("\(mayPass ? "TRYAGAIN" : "ERR") \(error.message); nothing was changed")
     }
   }
+}
+
+extension Reply {
+  fileprivate static let unknownOutcome = "UNKNOWN the command may or may not have taken effect"
+
+  /// The protocol has no such reply, so a client's connection is closed in its place.
+  var isUnknownOutcome: Bool { if case .error(let text) = self { text.hasPrefix(Self.unknownOutcome) } else { false } }
 }

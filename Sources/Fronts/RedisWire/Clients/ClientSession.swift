@@ -15,10 +15,13 @@ final class ClientSession: @unchecked Sendable {
   private var multi = Multi()
   private var exportOptions = Export.Options()
   private var isLeaving = false
+  /// A command may or may not have taken effect. The client learns that from the end of its connection, so no later command may run.
+  private var isInDoubt = false
   /// By `CLIENT REPLY`: so many commands get no reply, the running one included; `.max` for all. Messages still arrive.
   private var mutedCount = 0
 
   private var services: RedisServices { server.services }
+  private var isOver: Bool { isInDoubt || socket.isAborted }
 
   init(_ socket: ClientSocket, _ identity: ClientIdentity, _ server: ServerState, _ dispatcher: Dispatcher) {
     (self.socket, self.identity, self.server, self.dispatcher) = (socket, identity, server, dispatcher)
@@ -28,7 +31,7 @@ final class ClientSession: @unchecked Sendable {
 
   func run() async {
     do throws(RequestDecoder.Failure) {
-      while !isLeaving, !socket.isAborted {
+      while !isLeaving, !isOver {
         if let arguments = try socket.nextCommand() {
           await take(arguments)
           if mutedCount > 0, mutedCount < .max {
@@ -40,6 +43,7 @@ final class ClientSession: @unchecked Sendable {
           continue
         }
         await drain()
+        if isInDoubt { break }
         socket.flush()
         try requireMemory()
         let timer = startIdleTimer()
@@ -49,7 +53,7 @@ final class ClientSession: @unchecked Sendable {
     } catch {
       services.counters.add(.protocolViolations)
       await drain()
-      if case .malformed(let reason) = error { socket.write(CommandError("Protocol error: \(reason)").reply) }
+      if case .malformed(let reason) = error { write(CommandError("Protocol error: \(reason)").reply) }
     }
     subscriber.leaveAll()
     identity.cache = nil
@@ -72,21 +76,25 @@ final class ClientSession: @unchecked Sendable {
   /// Runs the requests that have gathered, and writes their replies.
   private nonisolated(nonsending) func drain() async {
     repeat {
-      if !pipeline.isEmpty, !socket.isAborted {
+      if !pipeline.isEmpty, !isOver {
         // A client of a long pipeline takes silence for a dead server.
         socket.flush()
         for reply in await pipeline.next(by: dispatcher, as: identity.caller, services, identity.monitor) {
-          if mutedCount == 0 { socket.write(reply) }
+          write(reply, isMuted: mutedCount > 0)
         }
         identity.cache?.settle()
       }
       if socket.isOutputLarge { await socket.awaitRoom() }
-    } while !pipeline.isEmpty && !socket.isAborted
+    } while !pipeline.isEmpty && !isOver
   }
 
   private func send(_ reply: Reply) {
-    if mutedCount > 0 { return }
-    if pipeline.isEmpty { socket.write(reply) } else { pipeline.add(reply) }
+    if pipeline.isEmpty || mutedCount > 0 { write(reply, isMuted: mutedCount > 0) } else { pipeline.add(reply) }
+  }
+
+  private func write(_ reply: Reply, isMuted: Bool = false) {
+    if reply.isUnknownOutcome { isInDoubt = true }
+    if !isInDoubt, !isMuted { socket.write(reply) }
   }
 
   // MARK: One command
@@ -125,7 +133,7 @@ final class ClientSession: @unchecked Sendable {
     guard case .session(let command) = call.command.action else {
       guard call.mayBlock else { return pipeline.add(Request([call], scope: tracking.scope)) }
       await drain()
-      guard socket.isOpen else { return isLeaving = true }
+      guard socket.isOpen, !isInDoubt else { return isLeaving = true }
       let reply = await monitored(call) {
         await services.blocked.run(call, scope: tracking.scope, as: identity.caller, for: socket, dispatcher, services)
       }
@@ -149,10 +157,11 @@ final class ClientSession: @unchecked Sendable {
       send(try tracking.reply(to: &args))
     case .watch:
       await drain()
+      if isOver { return }
       send(try await watch(call.arguments.dropFirst()))
     default:
       await drain()
-      if socket.isAborted { return }
+      if isOver { return }
       socket.flushSoon()
       if let reply = await monitored(call, { try await self.reply(to: command, call.arguments) }) { send(reply) }
     }
@@ -173,6 +182,7 @@ final class ClientSession: @unchecked Sendable {
   private func execute(_ plan: Multi.Plan) async {
     if let request = plan.request, plan.isRequestAlone { return pipeline.add(request) }
     await drain()
+    if isOver { return }
     var found: ArraySlice<Reply> = []
     var audiences: [Int] = []
     if let request = plan.request {
@@ -193,7 +203,7 @@ final class ClientSession: @unchecked Sendable {
         replies.append(services.reply(for: error))
       }
     }
-    send(.array(replies))
+    send(replies.first(where: \.isUnknownOutcome) ?? .array(replies))
   }
 
   private func outcome(of request: Request) async -> Outcome {
