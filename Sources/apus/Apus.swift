@@ -2,6 +2,7 @@ import ArgumentParser
 import CCommit
 import Foundation
 import Server
+import Spatial
 
 @main
 struct Apus: AsyncParsableCommand {
@@ -34,6 +35,9 @@ struct Apus: AsyncParsableCommand {
   static func main() async {
     if getpid() == 1 { TerminationSignal.failAtOnce() }
     let given = Array(CommandLine.arguments.dropFirst())
+    if given.count == 2, given[0] == ShapeHelper.command, let bytes = Int(given[1]) {
+      return ShapeHelper.serve(memoryBytesMax: bytes)
+    }
     let withHost = given.map { $0 == "-h" ? "--host" : $0 }
     guard let place = given.firstIndex(of: "-h") else { return await run(given) }
     // A mistake behind the host has to give its error, not the help.

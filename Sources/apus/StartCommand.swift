@@ -6,6 +6,7 @@ import Mutants
 import Node
 import Runtime
 import Server
+import Spatial
 
 /// `apus start`: runs one node in the foreground until SIGTERM or SIGINT.
 struct StartCommand: AsyncParsableCommand {
@@ -58,6 +59,7 @@ struct StartCommand: AsyncParsableCommand {
     let (log, level) = (NodeLog(format: configuration.logFormat), configuration.logLevel)
     LoggingSystem.bootstrap { _ in log.handler(level: level) }
     FileDescriptors.raiseLimit()
+    ShapeHelper.enable(memoryBytesMax: configuration.memoryBytesMax)
     Thread.detachNewThread { HugePage.keepCollapsing() }
     Thread.detachNewThread { FreeMemory.keepReleasing() }
     if configuration.certificateDirectory != nil {

@@ -94,6 +94,7 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var rowCacheMebibytes = 256
   /// Memory for all that clients and followers ask for, in MiB; 0 stands for a quarter of the machine's.
   package var memoryMebibytes = 0
+  package var memoryBytesMax: Int { memoryMebibytes > 0 ? memoryMebibytes << 20 : ProcessFacts.memoryBytesMax / 4 }
   package var columnCacheMebibytes = -1
   /// Memory that one transaction's writes to one tablet take before they go to the disk, in MiB.
   package var transactionMebibytes = TabletSettings().spillBytes >> 20

@@ -109,7 +109,6 @@ enum Accumulator: Sendable {
         if value.isNull { throw SQLError(.invalidParameterValue, "field name must not be null") }
         values.append(second)
       }
-      if values.count >= 256, case .gathered(_, let step?) = kind { values = [try Accumulator.apply(step, to: values)] }
       self = .elements(values)
     case .moments(let count, let sum, let squares):
       let x: Numeric
@@ -164,11 +163,13 @@ enum Accumulator: Sendable {
   }
 
   /// Calls a function of `AggregateKind.gathered`.
-  static func apply(_ function: FunctionID, to values: [Datum]) throws(SQLError) -> Datum {
+  static func apply(_ function: FunctionID, to values: [Datum], _ given: EvaluationContext? = nil) throws(SQLError)
+    -> Datum
+  {
     guard let function = FunctionCatalog.function(function) else {
       throw SQLError(.internalError, "an aggregate has no function")
     }
-    let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
+    let context = given ?? EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
     return try function.call([.array(ArrayValue(values, of: function.argumentTypes[0]))], types: [], context)
   }
 

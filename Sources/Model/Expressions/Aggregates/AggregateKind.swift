@@ -61,7 +61,8 @@ extension AggregateKind {
     case "stddev", "stddev_samp": self = .variance(isSample: true, isRoot: true)
     case "stddev_pop": self = .variance(isSample: false, isRoot: true)
     case let name where function.isImplemented:
-      self = .gathered(function.id, step: name.hasSuffix("extent") ? .diagonalOfShapes : nil)
+      let step: FunctionID? = name.hasSuffix("extent") ? .diagonalOfShapes : name == "st_memunion" ? function.id : nil
+      self = .gathered(function.id, step: step)
     case let name:
       guard let statistic = PairStatistic(rawValue: name) else { return nil }
       self = .pairs(statistic)

@@ -18,6 +18,8 @@ package struct AggregateState: Sendable {
   /// The heap bytes of the values that the accumulator collects, and of the kept rows.
   private var heapBytes = 0
 
+  private static let uncondensedBytesMax = 4 << 10
+
   private enum KeptRows: Sendable {
     case none
     /// The first of equal rows, in the order in which they came, so that a simulation sends the same bytes in each run.
@@ -46,11 +48,26 @@ package struct AggregateState: Sendable {
   }
 
   /// Takes one row's arguments, and its values of `ORDER BY`. NULLs are left out, except by those that collect.
-  package mutating func accumulate(_ value: Datum, _ second: Datum = .null, keys: [Datum] = []) throws(SQLError) {
+  /// - Parameter context: for the cancellation of work that runs in no task.
+  package mutating func accumulate(
+    _ value: Datum, _ second: Datum = .null, keys: [Datum] = [], _ context: EvaluationContext? = nil
+  ) throws(SQLError) {
     if value.isNull && !kind.takesNulls || second.isNull && kind.isOfPairs { return }
     guard case .none = kept else { return keep([value, second] + keys) }
     if collects { heapBytes += value.heapSizeEstimate + second.heapSizeEstimate }
     try accumulator.add(value, second, kind, argumentType)
+    if collects { try condense(context) }
+  }
+
+  /// Replaces the values by one that stands for them, if the aggregate has such a step. The first value is the last step's result.
+  /// The others have to outweigh it, so that the steps together take linear time even where that result keeps growing.
+  private mutating func condense(_ context: EvaluationContext?) throws(SQLError) {
+    guard case .gathered(_, let step?) = kind, case .elements(let values) = accumulator, values.count > 1,
+      heapBytes >= max(Self.uncondensedBytesMax, 2 * values[0].heapSizeEstimate)
+    else { return }
+    let condensed = try Accumulator.apply(step, to: values, context)
+    accumulator = .elements([condensed])
+    heapBytes = condensed.heapSizeEstimate
   }
 
   private mutating func keep(_ row: Row) {
@@ -111,6 +128,7 @@ package struct AggregateState: Sendable {
     for row in other.keptRows { keep(row) }
     if case .none = kept { heapBytes += other.heapBytes }
     try accumulator.merge(other.accumulator, kind, argumentType)
+    if collects { try condense(nil) }
   }
 
   /// The aggregate's result over all that was taken.

@@ -53,8 +53,8 @@ extension Expression {
       let value = try folded.evaluate(row: [], context)
       return folded.grows(into: value) && !unfolded.needsCatalog ? unfolded : .constant(value, folded.type)
     } catch {
-      // A tablet could not meet this error again.
-      return error.state != .queryCanceled && (hasFailure || unfolded.needsCatalog)
+      // A tablet could not meet this error again. Nor may a call that has ended its helper process run a second time.
+      return error.state != .queryCanceled && (hasFailure || unfolded.needsCatalog || error.state == .helperEnded)
         ? .raising(error, as: folded.type) : unfolded
     }
   }
@@ -156,4 +156,9 @@ extension Expression {
     if kept.isEmpty { return .constant(.null, type) }
     return kept.count == 1 ? kept[0] : .coalesce(kept, type)
   }
+}
+
+extension SQLState {
+  /// The process in which a function ran has crashed, or was killed. PostgreSQL calls it `external_routine_exception`.
+  package static let helperEnded: SQLState = "38000"
 }

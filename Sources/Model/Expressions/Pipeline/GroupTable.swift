@@ -42,7 +42,7 @@ package struct GroupTable: Sendable {
       var keys: [Datum] = []
       for key in order { keys.append(try key.evaluate(row, context)) }
       let before = grows ? state.sizeEstimate : 0
-      try state.accumulate(value, other, keys: keys)
+      try state.accumulate(value, other, keys: keys, context)
       return grows ? state.sizeEstimate - before : 0
     }
   }

@@ -6,7 +6,8 @@ enum MapScripts {
     """
     CREATE TABLE \(own).spatial_ref_sys (
       srid integer CHECK (srid > 0 AND srid <= 998999), auth_name varchar(256), auth_srid integer, srtext varchar(2048),
-      proj4text varchar(2048), PRIMARY KEY (srid ASC));
+      proj4text varchar(2048), PRIMARY KEY (srid ASC),
+      CONSTRAINT built_in_systems_cannot_be_redefined CHECK (NOT \(own).apus_has_reference_system(srid) OR \(keepsAuthority)));
     INSERT INTO \(own).spatial_ref_sys SELECT * FROM \(own).apus_reference_systems();
 
     CREATE VIEW \(own).geometry_columns AS
@@ -27,6 +28,11 @@ enum MapScripts {
     \(functions(in: own))
     """
   }
+
+  /// PostGIS takes a system from PROJ's database for as long as its row names an authority there, whatever the row's texts say.
+  /// So only a change of these two columns could make it transform otherwise than Apus does.
+  private static let keepsAuthority =
+    "(auth_srid = srid AND upper(auth_name) IN ('EPSG', 'ESRI') OR (srid, auth_name) = (900913, 'spatialreferencing.org')) IS TRUE"
 
   private static func columns(ofType name: String) -> String {
     """

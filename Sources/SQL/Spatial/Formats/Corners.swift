@@ -20,9 +20,9 @@ extension Scanner {
 }
 
 extension Box {
-  init(parsing text: String) throws {
+  init(parsing text: String, in workspace: Workspace) throws {
     for isEnclosed in [false, true] {
-      var scanner = Scanner(text)
+      var scanner = try Scanner(text, in: workspace)
       guard !isEnclosed || scanner.take("("), let first = try scanner.corner(count: 2), scanner.take(","),
         let second = try scanner.corner(count: 2), !isEnclosed || scanner.take(")"), scanner.next == nil,
         first.count + second.count == 4
@@ -35,9 +35,9 @@ extension Box {
 }
 
 extension Cube {
-  init(parsing text: String) throws {
+  init(parsing text: String, in workspace: Workspace) throws {
     let malformed = SQLError(.invalidTextRepresentation, "invalid input syntax for cube")
-    var scanner = Scanner(text)
+    var scanner = try Scanner(text, in: workspace)
     let isEnclosed = scanner.take("[")
     let hasBrackets = scanner.next == UInt8(ascii: "(")
     guard let first = try scanner.corner(count: Cube.dimensionsMax), hasBrackets || !isEnclosed else { throw malformed }
@@ -66,12 +66,15 @@ extension Cube {
 }
 
 extension Polygon {
-  init(parsing text: String) throws {
+  init(parsing text: String, in workspace: Workspace) throws {
     for isEnclosed in [false, true] {
-      var scanner = Scanner(text)
+      var scanner = try Scanner(text, in: workspace)
       guard !isEnclosed || scanner.take("(") else { continue }
       var corners = [try scanner.corner(count: 2)]
-      while corners[corners.count - 1] != nil, scanner.take(",") { corners.append(try scanner.corner(count: 2)) }
+      while corners[corners.count - 1] != nil, scanner.take(",") {
+        try workspace.reserve(parts: 1)
+        corners.append(try scanner.corner(count: 2))
+      }
       guard corners.allSatisfy({ $0?.count == 2 }), !isEnclosed || scanner.take(")"), scanner.next == nil else {
         continue
       }

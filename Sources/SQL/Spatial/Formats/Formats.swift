@@ -7,14 +7,16 @@ package func makeFormats() -> any SpatialFormats { Formats() }
 
 struct Formats: SpatialFormats {
   func parse(_ text: String, as kind: TypeKind) throws(SQLError) -> [UInt8] {
-    try typed {
+    let workspace = Workspace()
+    return try typed {
       switch kind {
-      case .geometry, .geography: try WKTReader.read(text, takesAnyFormat: true).held(as: kind)
-      case .spheroid: Array(try Spheroid(parsing: text).text.utf8)
-      case .cube: try Cube(parsing: text).held
-      case .box: try Box(parsing: text).held
-      case .polygon: try Polygon(parsing: text).held
-      default: try Bounds(parsing: text, as: kind).held(as: kind)
+      case .geometry, .geography:
+        try WKTReader.read(text, takesAnyFormat: true, in: workspace).held(as: kind, in: workspace)
+      case .spheroid: Array(try Spheroid(parsing: text, in: workspace).text.utf8)
+      case .cube: try Cube(parsing: text, in: workspace).held
+      case .box: try Box(parsing: text, in: workspace).held
+      case .polygon: try Polygon(parsing: text, in: workspace).held
+      default: try Bounds(parsing: text, as: kind, in: workspace).held(as: kind)
       }
     }
   }
@@ -31,21 +33,24 @@ struct Formats: SpatialFormats {
       let cube = Cube(held: held)
       corners = (cube.isPoint ? [cube.first] : [cube.first, cube.second]).map { corner($0, between: ", ") }
     case .polygon:
-      corners = ["(\(Polygon(held: held).points.map { corner([$0.x, $0.y], between: ",") }.joined(separator: ",")))"]
+      let points = Polygon(held: held).points.lazy.map { corner([$0.x, $0.y], between: ",") }
+      corners = ["(\(points.joined(separator: ",")))"]
     case .box: corners = [Box(held: held).high, Box(held: held).low].map { corner([$0.x, $0.y], between: ",") }
     default:
       let box = Bounds(held: held)
-      let list = [box.low, box.high].text(between: " ", and: ",", decimals: 15) {
-        [$0.x, $0.y] + (kind == .box3d ? [$0.z] : [])
-      }
+      let list = [box.low, box.high].map {
+        [$0.x, $0.y, $0.z].prefix(kind == .box3d ? 3 : 2).map { $0.text(decimals: 15) }.joined(separator: " ")
+      }.joined(separator: ",")
       corners = ["BOX\(kind == .box3d ? "3D" : "")(\(list))"]
     }
     return Array(corners.joined(separator: ",").utf8)
   }
 
   func parse(binary bytes: [UInt8], as kind: TypeKind) throws(SQLError) -> [UInt8] {
+    let workspace = Workspace()
     switch kind {
-    case .geometry, .geography: return try typed { try Geometry(wkb: bytes).held(as: kind) }
+    case .geometry, .geography:
+      return try typed { try Geometry(wkb: bytes, in: workspace).held(as: kind, in: workspace) }
     case .box where bytes.count == 32: return Box(Box(held: bytes).high, Box(held: bytes).low).held
     case .cube: if let cube = Cube(binary: bytes) { return cube.held }
     case .polygon where bytes.count > 4 && Polygon(held: bytes).held == bytes: return bytes
@@ -67,7 +72,8 @@ struct Formats: SpatialFormats {
 
   func fitted(_ held: [UInt8], as kind: TypeKind, to column: ShapeModifier) throws(SQLError) -> [UInt8] {
     try typed {
-      let given = try Geometry(held: held)
+      let workspace = Workspace()
+      let given = try Geometry(held: held, in: workspace)
       var own = given
       // Some formats cannot tell these two apart.
       if column.kind == Shape.Kind.point.rawValue, own.kind == .multiPoint, own.isEmpty { own.shape = Shape(.point) }
@@ -86,12 +92,13 @@ struct Formats: SpatialFormats {
             ? "Column has \(letter) dimension but geometry does not"
             : "Geometry has \(letter) dimension but column does not")
       }
-      return own.srid == given.srid && own.kind == given.kind ? held : try own.held(as: kind)
+      return own.srid == given.srid && own.kind == given.kind ? held : try own.held(as: kind, in: workspace)
     }
   }
 
   func cast(_ value: Datum, from: TypeKind, to: TypeKind) throws(SQLError) -> Datum? {
     guard case .bytes(let held) = value, to.representation != .text else { return nil }
+    let workspace = Workspace()
     return try typed {
       switch (from, to) {
       case (.point, .box): return .bytes(Box(Point(held: held), Point(held: held)).held)
@@ -100,21 +107,21 @@ struct Formats: SpatialFormats {
       case (.polygon, .box): return .bytes(Polygon(held: held).box.held)
       case (.polygon, .point): return .bytes(Polygon(held: held).center.held)
       case (_, .bytea): return .bytes(binary(held, as: from))
-      case (.box2d, .box3d), (.box3d, .box2d), (.box3d, .box): return Bounds(held: held).datum(as: to)
-      default: return try Self.geometry(held, as: from).converted(to: to)
+      case (.box2d, .box3d), (.box3d, .box2d), (.box3d, .box): return Bounds(held: held).datum(as: to, in: workspace)
+      default: return try Self.geometry(held, as: from, in: workspace).converted(to: to, in: workspace)
       }
     }
   }
 
-  private static func geometry(_ held: [UInt8], as kind: TypeKind) throws -> Geometry {
+  private static func geometry(_ held: [UInt8], as kind: TypeKind, in workspace: Workspace) throws -> Geometry {
     switch kind {
-    case .bytea: return try Geometry(wkb: held)
+    case .bytea: return try Geometry(wkb: held, in: workspace)
     case .point: return Geometry(shape: Shape(point: Vertex(x: Point(held: held).x, y: Point(held: held).y)))
     case .box2d, .box3d:
       let box = Bounds(held: held)
       guard box.low.z == box.high.z else { throw SQLError.refusedKind("POLYHEDRALSURFACE") }
       return Geometry(shape: box.flatShape, srid: box.srid, hasZ: kind == .box3d)
-    default: return try Geometry(held: held)
+    default: return try Geometry(held: held, in: workspace)
     }
   }
 }
@@ -125,32 +132,30 @@ func typed<Result>(_ work: () throws -> Result) throws(SQLError) -> Result {
 }
 
 extension Geometry {
-  init(wkb: [UInt8]) throws {
-    self = try WKBReader.read(wkb[...])
+  init(wkb: [UInt8], in workspace: Workspace) throws {
+    self = try WKBReader.read(wkb[...], in: workspace)
     try requireWellFormed()
   }
 
-  fileprivate func converted(to type: TypeKind) throws -> Datum {
+  fileprivate func converted(to type: TypeKind, in workspace: Workspace) throws -> Datum {
     switch type {
-    case .geometry, .geography: return try datum(as: type)
-    case .box, .box2d, .box3d: return Bounds(of: self)?.datum(as: type) ?? .null
+    case .geometry, .geography: return try datum(as: type, in: workspace)
+    case .box, .box2d, .box3d: return Bounds(of: self)?.datum(as: type, in: workspace) ?? .null
     case .point:
       guard kind == .point else { throw SQLError.spatial("geometry_to_point only accepts Points") }
       return shape.vertices.first.map { .bytes(Point(x: $0.x, y: $0.y).held) } ?? .null
-    case .json:
-      return .json(try GeoJSON.text(self, decimals: 15, options: ReferenceSystems.authority(of: srid) == nil ? 0 : 2))
-    case .jsonb:
-      return .jsonb(
-        try JSONB(
-          parsing: try GeoJSON.text(self, decimals: 15, options: ReferenceSystems.authority(of: srid) == nil ? 0 : 2)))
+    case .json, .jsonb:
+      let options = ReferenceSystems.authority(of: srid) == nil ? 0 : 2
+      let text = try GeoJSON.text(self, decimals: 15, options: options, in: workspace)
+      return type == .json ? .json(text) : .jsonb(try JSONB(parsing: text))
     default: throw SQLError(.cannotCoerce, "cannot cast a shape to \(TypeCatalog.name(type))")
     }
   }
 }
 
 extension Bounds {
-  fileprivate init(parsing text: String, as kind: TypeKind) throws {
-    var scanner = Scanner(text)
+  fileprivate init(parsing text: String, as kind: TypeKind, in workspace: Workspace) throws {
+    var scanner = try Scanner(text, in: workspace)
     func corner() -> Vertex? {
       guard let x = scanner.number(), let y = scanner.number() else { return nil }
       return Vertex(x: x, y: y, z: kind == .box3d ? scanner.number() ?? 0 : 0)

@@ -8,8 +8,16 @@ struct GeoJSON {
   private static let malformed = SQLError.spatial("invalid GeoJSON representation")
 
   /// - Parameter standard: the SRID where the text names none.
-  static func read(_ text: String, srid standard: Int32 = ShapeModifier.standardSRID) throws -> Geometry {
-    guard let tree = try? JSONValue.parse(text, depthMax: 2 * Shape.depthMax + 8) else { throw malformed }
+  static func read(_ text: String, srid standard: Int32 = ShapeModifier.standardSRID, in workspace: Workspace) throws
+    -> Geometry
+  {
+    // Each of these marks begins a node of the tree. A node takes more memory than what it adds to the shape.
+    let nodeCount = text.utf8.count { $0 == UInt8(ascii: ",") || $0 == UInt8(ascii: "[") || $0 == UInt8(ascii: ":") }
+    try workspace.reserve(bytes: 3 * text.utf8.count + 128 * nodeCount)
+    let tree: JSONValue
+    do { tree = try JSONValue.parse(text, depthMax: 2 * Shape.depthMax + 8) } catch {
+      throw [.outOfMemory, .queryCanceled].contains(error.state) ? error : malformed
+    }
     var reader = GeoJSON()
     let shape = try reader.shape(tree)
     var srid = standard
@@ -59,25 +67,28 @@ struct GeoJSON {
   }
 
   /// - Parameter options: the sum of 1 for a box, 2 for a short `crs`, 4 for a long one, and 8 for a short one unless it is WGS 84.
-  static func text(_ geometry: Geometry, decimals: Int, options: Int) throws -> String {
+  static func text(_ geometry: Geometry, decimals: Int, options: Int, in workspace: Workspace) throws -> String {
     func position(_ vertex: Vertex) -> [Double] { [vertex.x, vertex.y] + (geometry.hasZ ? [vertex.z] : []) }
     func list(_ items: [String]) -> String { "[\(items.joined(separator: ","))]" }
-    func coordinates(_ shape: Shape) -> String {
-      let paths = shape.paths.map { "[\($0.text(between: ",", and: "],[", decimals: decimals, position))]" }
+    func coordinates(_ shape: Shape) throws -> String {
+      let paths = try shape.paths.map {
+        "[\(try $0.text(between: ",", and: "],[", decimals: decimals, in: workspace, position))]"
+      }
       return switch shape.kind {
       case .point: paths.first ?? "[]"
       case .line: list(paths)
       case .polygon: list(paths.map { "[\($0)]" })
-      default: list(shape.parts.filter { $0.kind != .point || !$0.isEmpty }.map(coordinates))
+      default: list(try shape.parts.filter { $0.kind != .point || !$0.isEmpty }.map(coordinates))
       }
     }
     func object(_ shape: Shape, with members: String) throws -> String {
       if shape.parts.contains(where: { $0.kind == .collection }) {
         throw SQLError.spatial("GeoJson: geometry not supported.")
       }
+      try workspace.reserve(letters: 48)
       let content =
-        shape.kind == .collection
-        ? #""geometries":"# + list(try shape.parts.map { try object($0, with: "") })
+        try shape.kind == .collection
+        ? #""geometries":"# + list(shape.parts.map { try object($0, with: "") })
         : #""coordinates":"# + coordinates(shape)
       return #"{"type":"\#(shape.kind.name)",\#(members)\#(content)}"#
     }

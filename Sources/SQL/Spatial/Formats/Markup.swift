@@ -9,40 +9,44 @@ struct MarkupWriter {
   let decimals: Int
   /// Of each element's name, without its colon.
   let prefix: String
+  let workspace: Workspace
 
-  func text(system: String?) -> String {
-    element(geometry.shape, attributes: system.map { #" srsName="\#($0)""# } ?? "")
+  func text(system: String?) throws -> String {
+    try element(geometry.shape, attributes: system.map { #" srsName="\#($0)""# } ?? "")
   }
 
-  private func tag(_ name: String, _ attributes: String = "", _ content: String) -> String {
+  private func tag(_ name: String, _ attributes: String = "", _ content: String) throws -> String {
+    try workspace.reserve(letters: 2 * (prefix.utf8.count + name.utf8.count + 3) + attributes.utf8.count)
     let full = prefix.isEmpty ? name : prefix + ":" + name
     return content.isEmpty ? "<\(full)\(attributes)/>" : "<\(full)\(attributes)>\(content)</\(full)>"
   }
 
-  private func positions(_ path: Path, isPoint: Bool = false) -> String {
-    let list = path.text(between: format == .gml3 ? " " : ",", and: " ", decimals: decimals) {
+  private func positions(_ path: Path, isPoint: Bool = false) throws -> String {
+    let list = try path.text(between: format == .gml3 ? " " : ",", and: " ", decimals: decimals, in: workspace) {
       [$0.x, $0.y] + (geometry.hasZ ? [$0.z] : [])
     }
-    guard format == .gml3 else { return tag("coordinates", "", list) }
-    return tag(isPoint ? "pos" : "posList", #" srsDimension="\#(geometry.hasZ ? 3 : 2)""#, list)
+    guard format == .gml3 else { return try tag("coordinates", "", list) }
+    return try tag(isPoint ? "pos" : "posList", #" srsDimension="\#(geometry.hasZ ? 3 : 2)""#, list)
   }
 
-  private func element(_ shape: Shape, attributes: String) -> String {
+  private func element(_ shape: Shape, attributes: String) throws -> String {
     switch shape.kind {
     case .line where format == .gml3:
-      return tag(
+      return try tag(
         "Curve", attributes,
-        shape.paths.map { tag("segments", "", tag("LineStringSegment", "", positions($0))) }.joined())
+        shape.paths.map { try tag("segments", "", tag("LineStringSegment", "", positions($0))) }.joined())
     case .point, .line:
-      return tag(shape.kind.name, attributes, shape.paths.map { positions($0, isPoint: true) }.joined())
+      return try tag(shape.kind.name, attributes, shape.paths.map { try positions($0, isPoint: true) }.joined())
     case .polygon:
       let names = format == .gml3 ? ["exterior", "interior"] : ["outerBoundaryIs", "innerBoundaryIs"]
-      let rings = shape.paths.enumerated().map { tag(names[min($0, 1)], "", tag("LinearRing", "", positions($1))) }
-      return tag("Polygon", attributes, rings.joined())
+      let rings = try shape.paths.enumerated().map {
+        try tag(names[min($0, 1)], "", tag("LinearRing", "", positions($1)))
+      }
+      return try tag("Polygon", attributes, rings.joined())
     default:
       let (name, member) = names(ofCollection: shape.kind)
-      let parts = shape.parts.map { element($0, attributes: "") }
-      return tag(name, attributes, parts.map { format == .kml ? $0 : tag(member, "", $0) }.joined())
+      let parts = try shape.parts.map { try element($0, attributes: "") }
+      return try tag(name, attributes, parts.map { format == .kml ? $0 : try tag(member, "", $0) }.joined())
     }
   }
 
@@ -60,13 +64,15 @@ struct MarkupWriter {
 
 extension Shape {
   /// The attributes of SVG's points, and the data of its paths. Its y axis points down.
-  func svg(isRelative: Bool, decimals: Int) -> String {
+  func svg(isRelative: Bool, decimals: Int, in workspace: Workspace) throws -> String {
     if kind.hasParts {
       let mark = kind == .collection ? ";" : kind == .multiPoint ? "," : " "
-      return parts.map { $0.svg(isRelative: isRelative, decimals: decimals) }.joined(separator: mark)
+      return try parts.map { try $0.svg(isRelative: isRelative, decimals: decimals, in: workspace) }.joined(
+        separator: mark)
     }
-    return paths.map { path in
+    return try paths.map { path in
       if kind == .point {
+        try workspace.reserve(letters: 64)
         let centre = isRelative ? "" : "c"
         return
           #"\#(centre)x="\#(path[0].x.text(decimals: decimals))" \#(centre)y="\#((-path[0].y).text(decimals: decimals))""#
@@ -78,8 +84,10 @@ extension Shape {
         let rounded = stops.map { Vertex(x: ($0.x * factor).rounded() / factor, y: ($0.y * factor).rounded() / factor) }
         stops = [rounded[0]] + rounded.segments.map { Vertex(x: $1.x - $0.x, y: $1.y - $0.y) }
       }
-      let texts = stops.map { "\($0.x.text(decimals: decimals)) \((-$0.y).text(decimals: decimals))" }
-      let rest = texts.count > 1 ? (isRelative ? " l " : " L ") + texts.dropFirst().joined(separator: " ") : ""
+      let texts = try [[stops[0]], Array(stops.dropFirst())].map { (piece: Path) in
+        try piece.text(between: " ", and: " ", decimals: decimals, in: workspace) { [$0.x, -$0.y] }
+      }
+      let rest = stops.count > 1 ? (isRelative ? " l " : " L ") + texts[1] : ""
       return "M " + texts[0] + rest + (kind == .line ? "" : isRelative ? " z" : " Z")
     }.joined(separator: " ")
   }

@@ -5,7 +5,11 @@ struct Scanner {
   private let bytes: [UInt8]
   private var place = 0
 
-  init(_ text: String) { bytes = Array(text.utf8) }
+  init(_ text: String, in workspace: Workspace) throws {
+    // A single token may be as long as the text, and is copied twice.
+    try workspace.reserve(bytes: 3 * text.utf8.count)
+    bytes = Array(text.utf8)
+  }
 
   var rest: ArraySlice<UInt8> { bytes[place...] }
 

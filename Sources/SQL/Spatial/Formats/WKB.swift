@@ -4,6 +4,7 @@ import Values
 struct WKBReader {
   private var rest: ArraySlice<UInt8>
   private let allowsMixed: Bool
+  private let workspace: Workspace
   private var isBigEndian = false
   /// What the first header and the last one have said.
   private var whole = Geometry(shape: Shape(.point))
@@ -12,8 +13,8 @@ struct WKBReader {
   private static let damaged = SQLError.spatial("WKB structure does not match expected size!")
 
   /// - Parameter allowsMixed: whether parts may have other dimensions than the whole.
-  static func read(_ bytes: ArraySlice<UInt8>, allowsMixed: Bool = false) throws -> Geometry {
-    var reader = WKBReader(rest: bytes, allowsMixed: allowsMixed)
+  static func read(_ bytes: ArraySlice<UInt8>, allowsMixed: Bool = false, in workspace: Workspace) throws -> Geometry {
+    var reader = WKBReader(rest: bytes, allowsMixed: allowsMixed, workspace: workspace)
     let shape = try reader.shape(depth: 1)
     return reader.whole.with(shape)
   }
@@ -21,16 +22,17 @@ struct WKBReader {
   private mutating func shape(depth: Int) throws -> Shape {
     guard depth <= Shape.depthMax else { throw SQLError.tooDeep }
     let kind = try header(isFirst: depth == 1)
+    if depth == 1 { try workspace.reserve(parts: 1) }
     switch kind {
     case .point:
       let vertex = try path(count: 1)[0]
       return vertex.x.isNaN && vertex.y.isNaN ? Shape(.point) : Shape(point: vertex)
     case .line: return Shape(line: try path(count: try count()))
     case .polygon:
-      let rings = try (0..<count()).map { _ in try path(count: try count()) }
+      let rings = try (0..<partCount()).map { _ in try path(count: try count()) }
       return Shape(.polygon, paths: rings.filter { !$0.isEmpty })
     default:
-      let parts = try (0..<count()).map { _ in try shape(depth: depth + 1) }
+      let parts = try (0..<partCount()).map { _ in try shape(depth: depth + 1) }
       if let other = parts.first(where: { $0.kind != kind.ofParts ?? $0.kind }) {
         throw SQLError.spatial("\(kind.name) cannot contain \(other.kind.name) element")
       }
@@ -66,9 +68,16 @@ struct WKBReader {
     return count
   }
 
+  private mutating func partCount() throws -> Int {
+    let count = try count()
+    try workspace.reserve(parts: count)
+    return count
+  }
+
   private mutating func path(count: Int) throws -> Path {
     let width = 8 * part.coordinateCount
     guard count * width <= rest.count else { throw Self.damaged }
+    try workspace.reserve(vertices: count)
     defer { rest = rest.dropFirst(count * width) }
     return rest.withUnsafeBytes { [isBigEndian, part] raw in
       func number(at offset: Int) -> Double {
@@ -99,10 +108,22 @@ struct WKBWriter {
   private var bytes: [UInt8] = []
 
   /// - Parameter isExtended: with PostGIS's flags and the SRID, in place of ISO's codes.
-  static func bytes(_ geometry: Geometry, isExtended: Bool, isBigEndian: Bool = false) -> [UInt8] {
+  static func bytes(_ geometry: Geometry, isExtended: Bool, isBigEndian: Bool = false, in workspace: Workspace) throws
+    -> [UInt8]
+  {
     var writer = WKBWriter(geometry: geometry, isExtended: isExtended, isBigEndian: isBigEndian)
+    let size = writer.sizeMax(of: geometry.shape)
+    // The caller may copy them twice, or turn them into hexadecimal digits.
+    try workspace.reserve(bytes: 3 * size)
+    writer.bytes.reserveCapacity(size)
     writer.write(geometry.shape, srid: isExtended ? geometry.srid : 0)
     return writer.bytes
+  }
+
+  private func sizeMax(of shape: Shape) -> Int {
+    let width = 8 * geometry.coordinateCount
+    let own = shape.kind == .point ? width : shape.paths.reduce(0) { $0 + 4 + width * $1.count }
+    return shape.parts.reduce(13 + own) { $0 + sizeMax(of: $1) }
   }
 
   private mutating func write(_ shape: Shape, srid: Int32) {

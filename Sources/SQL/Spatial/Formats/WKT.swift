@@ -3,6 +3,7 @@ import Values
 /// Reads well-known text, also with PostGIS's `SRID=4326;` before it.
 struct WKTReader {
   private var scanner: Scanner
+  private let workspace: Workspace
   /// What a mark has said, or the first vertex.
   private var dimensions: (hasZ: Bool, hasM: Bool)?
 
@@ -11,8 +12,8 @@ struct WKTReader {
   private static let names = Shape.Kind.allCases.reversed().map { ($0, $0.name.uppercased()) }
 
   /// - Parameter takesAnyFormat: also WKB in hexadecimal digits, and GeoJSON, as the input of the types does.
-  static func read(_ text: String, takesAnyFormat: Bool = false) throws -> Geometry {
-    var reader = WKTReader(scanner: Scanner(text))
+  static func read(_ text: String, takesAnyFormat: Bool = false, in workspace: Workspace) throws -> Geometry {
+    var reader = WKTReader(scanner: try Scanner(text, in: workspace), workspace: workspace)
     var srid: Int32?
     if reader.scanner.take("SRID=") {
       guard let number = Int(reader.scanner.token()), reader.scanner.take(";") else { throw reader.malformed }
@@ -20,8 +21,10 @@ struct WKTReader {
     }
     var geometry: Geometry
     switch reader.scanner.rest.first {
-    case UInt8(ascii: "0") where takesAnyFormat: geometry = try WKBReader.read(try Hex.bytes(reader.scanner.rest)[...])
-    case UInt8(ascii: "{") where takesAnyFormat && srid == nil: geometry = try GeoJSON.read(text, srid: 0)
+    case UInt8(ascii: "0") where takesAnyFormat:
+      geometry = try WKBReader.read(try Hex.bytes(reader.scanner.rest)[...], in: workspace)
+    case UInt8(ascii: "{") where takesAnyFormat && srid == nil:
+      geometry = try GeoJSON.read(text, srid: 0, in: workspace)
     default:
       let shape = try reader.tagged(depth: 1)
       guard reader.scanner.next == nil else { throw reader.malformed }
@@ -51,21 +54,29 @@ struct WKTReader {
   }
 
   private mutating func body(_ kind: Shape.Kind, depth: Int) throws -> Shape {
+    try workspace.reserve(parts: 1)
     if scanner.take("EMPTY") { return Shape(kind) }
     switch kind {
     case .point, .line:
       let path = try list { try $0.vertex() }
       guard kind == .line || path.count == 1 else { throw malformed }
       return Shape(kind, paths: [path])
-    case .polygon: return Shape(kind, paths: try list { try $0.list { try $0.vertex() } })
+    case .polygon: return Shape(kind, paths: try list { try $0.ring() })
     default:
       let parts = try list { reader in
         guard let own = kind.ofParts else { return try reader.tagged(depth: depth + 1) }
         let isBare = own == .point && ![0x28, 0x45, 0x65].contains(reader.scanner.next)
-        return isBare ? Shape(point: try reader.vertex()) : try reader.body(own, depth: depth + 1)
+        guard isBare else { return try reader.body(own, depth: depth + 1) }
+        try reader.workspace.reserve(parts: 1)
+        return Shape(point: try reader.vertex())
       }
       return Shape(kind, parts: parts)
     }
+  }
+
+  private mutating func ring() throws -> Path {
+    try workspace.reserve(parts: 1)
+    return try list { try $0.vertex() }
   }
 
   private mutating func list<Element>(_ element: (inout WKTReader) throws -> Element) throws -> [Element] {
@@ -77,6 +88,7 @@ struct WKTReader {
   }
 
   private mutating func vertex() throws -> Vertex {
+    try workspace.reserve(vertices: 1)
     guard let x = scanner.number(), let y = scanner.number() else { throw malformed }
     var more: [Double] = []
     while more.count < 2, let number = scanner.number() { more.append(number) }
@@ -92,36 +104,49 @@ struct WKTWriter {
   let decimals: Int
   /// PostGIS's form: with the SRID, and without the mark `Z`.
   let isExtended: Bool
+  let workspace: Workspace
 
-  var text: String { (isExtended && geometry.srid != 0 ? "SRID=\(geometry.srid);" : "") + tagged(geometry.shape) }
+  func text() throws -> String {
+    try (isExtended && geometry.srid != 0 ? "SRID=\(geometry.srid);" : "") + tagged(geometry.shape)
+  }
 
-  private func tagged(_ shape: Shape) -> String {
+  private func tagged(_ shape: Shape) throws -> String {
     let letters = (geometry.hasZ ? "Z" : "") + (geometry.hasM ? "M" : "")
     let mark = isExtended ? (letters == "M" ? "M" : "") : letters.isEmpty ? "" : " \(letters) "
-    let rest = body(shape)
+    let rest = try body(shape)
     return shape.kind.name.uppercased() + mark + (rest == "EMPTY" && mark.last != " " ? " " : "") + rest
   }
 
-  private func body(_ shape: Shape) -> String {
+  private func body(_ shape: Shape) throws -> String {
     if shape.paths.isEmpty, shape.parts.isEmpty { return "EMPTY" }
     let items: [String] =
       switch shape.kind {
-      case .point, .line: [text(of: shape.paths[0])]
-      case .polygon: shape.paths.map { "(\(text(of: $0)))" }
-      case .multiPoint where isExtended: shape.parts.map { $0.paths.first.map(text) ?? "EMPTY" }
-      case .collection: shape.parts.map(tagged)
-      default: shape.parts.map(body)
+      case .point, .line: [try text(of: shape.paths[0])]
+      case .polygon: try shape.paths.map { "(\(try text(of: $0)))" }
+      case .multiPoint where isExtended: try shape.parts.map { try $0.paths.first.map(text) ?? "EMPTY" }
+      case .collection: try shape.parts.map(tagged)
+      default: try shape.parts.map(body)
       }
     return "(\(items.joined(separator: ",")))"
   }
 
-  private func text(of path: Path) -> String {
-    path.text(between: " ", and: ",", decimals: decimals, geometry.coordinates)
+  private func text(of path: Path) throws -> String {
+    try path.text(between: " ", and: ",", decimals: decimals, in: workspace, geometry.coordinates)
   }
 }
 
 extension Path {
-  func text(between inner: String, and outer: String, decimals: Int, _ coordinates: (Vertex) -> [Double]) -> String {
-    map { coordinates($0).map { $0.text(decimals: decimals) }.joined(separator: inner) }.joined(separator: outer)
+  func text(
+    between inner: String, and outer: String, decimals: Int, in workspace: Workspace,
+    _ coordinates: (Vertex) -> [Double]
+  ) throws -> String {
+    var text = ""
+    for vertex in self {
+      let position = coordinates(vertex).map { $0.text(decimals: decimals) }.joined(separator: inner)
+      try workspace.reserve(letters: position.utf8.count + outer.utf8.count)
+      if !text.isEmpty { text += outer }
+      text += position
+    }
+    return text
   }
 }

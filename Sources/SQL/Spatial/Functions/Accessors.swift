@@ -81,7 +81,11 @@ extension Section {
     part("st_startpoint(geometry)") { shape, _ in shape.leaves.first?.vertices.first.map(Shape.init(point:)) }
     part("st_endpoint(geometry)") { shape, _ in shape.kind == .line ? shape.vertices.last.map(Shape.init(point:)) : nil
     }
-    part("st_points(geometry)") { shape, _ in Shape(.multiPoint, parts: shape.vertices.map(Shape.init(point:))) }
+    part("st_points(geometry)") { shape, call in
+      let vertices = shape.vertices
+      try call.workspace.reserve(parts: vertices.count)
+      return Shape(.multiPoint, parts: vertices.map(Shape.init(point:)))
+    }
     part("st_boundary(geometry)") { shape, _ in shape.boundary }
     function("st_envelope(geometry) geometry") { call in
       let geometry = try call.geometry()
@@ -100,28 +104,34 @@ extension Section {
   }
 
   private mutating func defineDumps() {
-    dump("st_dump") { $0.isEmpty ? [] : $0.numberedLeaves }
-    dump("st_dumprings") { shape in
+    dump("st_dump", count: \.leaves.count) { $0.isEmpty ? [] : $0.numberedLeaves }
+    dump("st_dumprings", count: \.paths.count) { shape in
       guard shape.kind == .polygon else { throw SQLError.spatial("Input is not a polygon") }
       return shape.paths.enumerated().map { ([$0], Shape(.polygon, paths: [$1])) }
     }
-    dump("st_dumppoints") { shape in
+    dump("st_dumppoints", count: \.vertices.count) { shape in
       shape.numberedPaths.flatMap { numbers, path in path.enumerated().map { (numbers + [$0 + 1], Shape(point: $1)) } }
     }
-    dump("st_dumpsegments") { shape in
+    dump("st_dumpsegments", count: \.vertices.count) { shape in
       shape.numberedPaths.flatMap { numbers, path in
         path.segments.enumerated().map { (numbers + [$0 + 1], Shape(line: [$1.0, $1.1])) }
       }
     }
   }
 
-  private mutating func dump(_ name: String, _ pieces: @escaping @Sendable (Shape) throws -> [([Int], Shape)]) {
+  /// - Parameter count: at least that of the pieces.
+  private mutating func dump(
+    _ name: String, count: @escaping @Sendable (Shape) -> Int,
+    _ pieces: @escaping @Sendable (Shape) throws -> [([Int], Shape)]
+  ) {
     rows("\(name)(geometry) record", columns: "path int[], geom geometry") { call in
       let geometry = try call.geometry()
+      // A row has a number for each level of the shape.
+      try call.workspace.reserve(bytes: count(geometry.shape) * (512 + 48 * geometry.shape.depth))
       return try pieces(geometry.shape).map { numbers, piece in
         [
           .array(ArrayValue(numbers.map { .int4(Int32($0)) }, of: .int4)),
-          try geometry.with(piece).datum(as: .geometry),
+          try geometry.with(piece).datum(as: .geometry, in: call.workspace),
         ]
       }
     }

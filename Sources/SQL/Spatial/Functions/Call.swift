@@ -2,9 +2,12 @@ import Expressions
 import Values
 
 /// The arguments of a function, by their places.
-struct Call {
+final class Call {
   let arguments: [Datum]
   let context: EvaluationContext
+  private(set) lazy var workspace = Workspace(context)
+  /// The shapes that were read, each of which the workspace has paid for once.
+  private var shapes: [(place: Int, geometry: Geometry)] = []
 
   init(_ arguments: [Datum], _ context: EvaluationContext) {
     self.arguments = arguments
@@ -17,8 +20,15 @@ struct Call {
 
   /// Also of a text.
   func geometry(_ place: Int = 0) throws -> Geometry {
-    if case .text(let text) = try arguments.argument(place) { return try WKTReader.read(text, takesAnyFormat: true) }
-    return try Geometry(held: try bytes(place))
+    if let known = shapes.first(where: { $0.place == place }) { return known.geometry }
+    let geometry =
+      if case .text(let text) = try arguments.argument(place) {
+        try WKTReader.read(text, takesAnyFormat: true, in: workspace)
+      } else {
+        try Geometry(held: bytes(place), in: workspace)
+      }
+    shapes.append((place, geometry))
+    return geometry
   }
 
   /// The first two arguments, which have to be in one reference system.
@@ -29,10 +39,10 @@ struct Call {
     return (first, second)
   }
 
-  /// The elements of an array without its NULLs, or else all arguments without theirs. They have to be in one reference system.
-  func geometries() throws -> [Geometry] {
-    let values = count == 1 ? try arguments[0].array().elements : arguments
-    let all = try values.filter { !$0.isNull }.map { try Geometry(held: try $0.byteArray()) }
+  /// The arguments from a place on, or the elements of an array there, without NULLs. They have to be in one reference system.
+  func geometries(from place: Int = 0) throws -> [Geometry] {
+    let values = count == place + 1 ? try arguments[place].array().elements : Array(arguments[place...])
+    let all = try values.filter { !$0.isNull }.map { try Geometry(held: $0.byteArray(), in: workspace) }
     for one in all { try all[0].requireSystem(of: one) }
     return all
   }
@@ -89,41 +99,43 @@ struct Call {
 
 /// What a function returns.
 protocol Answer {
-  func datum(as type: TypeKind) throws -> Datum
+  func datum(as type: TypeKind, in workspace: Workspace) throws -> Datum
 }
 
 extension Bool: Answer {
-  func datum(as type: TypeKind) -> Datum { .bool(self) }
+  func datum(as type: TypeKind, in _: Workspace) -> Datum { .bool(self) }
 }
 
 extension Double: Answer {
-  func datum(as type: TypeKind) -> Datum { .float8(self) }
+  func datum(as type: TypeKind, in _: Workspace) -> Datum { .float8(self) }
 }
 
 extension Int: Answer {
-  func datum(as type: TypeKind) -> Datum { type == .int2 ? .int2(Int16(clamping: self)) : .int4(Int32(clamping: self)) }
+  func datum(as type: TypeKind, in _: Workspace) -> Datum {
+    type == .int2 ? .int2(Int16(clamping: self)) : .int4(Int32(clamping: self))
+  }
 }
 
 extension String: Answer {
-  func datum(as type: TypeKind) -> Datum { .text(self) }
+  func datum(as type: TypeKind, in _: Workspace) -> Datum { .text(self) }
 }
 
 extension Datum: Answer {
-  func datum(as type: TypeKind) -> Datum { self }
+  func datum(as type: TypeKind, in _: Workspace) -> Datum { self }
 }
 
 extension Geometry: Answer {
-  func datum(as type: TypeKind) throws -> Datum { .bytes(try held(as: type)) }
+  func datum(as type: TypeKind, in workspace: Workspace) throws -> Datum { .bytes(try held(as: type, in: workspace)) }
 }
 
 extension Bounds: Answer {
-  func datum(as type: TypeKind) -> Datum {
+  func datum(as type: TypeKind, in _: Workspace) -> Datum {
     .bytes(type == .box ? Box(Point(x: low.x, y: low.y), Point(x: high.x, y: high.y)).held : held(as: type))
   }
 }
 
 extension Cube: Answer {
-  func datum(as type: TypeKind) throws -> Datum {
+  func datum(as type: TypeKind, in _: Workspace) throws -> Datum {
     guard dimensions <= Cube.dimensionsMax else {
       throw SQLError(.programLimitExceeded, "a cube cannot have more than \(Cube.dimensionsMax) dimensions")
     }

@@ -14,7 +14,7 @@ extension Section {
     }
     aggregate("st_collect(geometry) geometry", Self.collection)
     function("st_makepolygon($) geometry", for: "geometry geometry,geometry[]") { call in
-      let holes = call.count > 1 ? try Call([call.arguments[1]], call.context).geometries() : []
+      let holes = call.count > 1 ? try call.geometries(from: 1) : []
       return try Self.polygon([call.line()] + holes)
     }
     function("st_polygon(geometry, int) geometry") { call in
@@ -76,9 +76,13 @@ extension Section {
 
   /// Between two corners of the box around all shapes of an array. It is empty where they are.
   static func diagonal(_ call: Call) throws -> Geometry? {
-    let all = try call.arguments.argument(0).array().elements.map { try Geometry(held: $0.byteArray()) }
-    let corners = Shape(.collection, parts: all.map(\.shape)).bounds.map { [$0.low, $0.high] } ?? []
-    return all.first.map { Geometry(shape: Shape(line: corners), srid: $0.srid, hasZ: true) }
+    // One shape is in memory at a time.
+    let boxes = try call.arguments.argument(0).array().elements.map { element in
+      let one = try Geometry(held: element.byteArray(), in: Workspace(call.context))
+      return one.with(Shape(line: one.shape.bounds.map { [$0.low, $0.high] } ?? []))
+    }
+    let corners = Shape(.collection, parts: boxes.map(\.shape)).bounds.map { [$0.low, $0.high] } ?? []
+    return boxes.first.map { Geometry(shape: Shape(line: corners), srid: $0.srid, hasZ: true) }
   }
 
   private static func tile(_ call: Call) throws -> Geometry {

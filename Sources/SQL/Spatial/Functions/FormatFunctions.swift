@@ -18,20 +18,26 @@ extension Section {
     ]
     for (name, kind) in kinds {
       for rest in ["", ", int"] {
-        function("st_\(name)fromtext(text\(rest)) geometry") { try $0.placed(WKTReader.read($0.text(0)), as: kind) }
-        function("st_\(name)fromwkb(bytea\(rest)) geometry") { try $0.placed(Geometry(wkb: $0.bytes(0)), as: kind) }
+        function("st_\(name)fromtext(text\(rest)) geometry") {
+          try $0.placed(WKTReader.read($0.text(0), in: $0.workspace), as: kind)
+        }
+        function("st_\(name)fromwkb(bytea\(rest)) geometry") {
+          try $0.placed(Geometry(wkb: $0.bytes(0), in: $0.workspace), as: kind)
+        }
       }
     }
     function("st_geometryfromtext($) geometry", for: "text text,int") {
-      try $0.placed(WKTReader.read($0.text(0)), as: nil)
+      try $0.placed(WKTReader.read($0.text(0), in: $0.workspace), as: nil)
     }
     function("$(text) geometry", for: "st_geomfromewkt geomfromewkt st_wkttosql") { try $0.geometry() }
-    function("$(bytea) geometry", for: "st_geomfromewkb geomfromewkb st_wkbtosql") { try Geometry(wkb: $0.bytes(0)) }
-    function("st_$fromtext(text) geography", for: "geog geography") { try WKTReader.read($0.text(0)) }
-    function("st_geogfromwkb(bytea) geography") { try WKBReader.read($0.bytes(0)[...]) }
-    function("st_geomfromgeojson(text) geometry") { try GeoJSON.read($0.text(0)) }
+    function("$(bytea) geometry", for: "st_geomfromewkb geomfromewkb st_wkbtosql") {
+      try Geometry(wkb: $0.bytes(0), in: $0.workspace)
+    }
+    function("st_$fromtext(text) geography", for: "geog geography") { try WKTReader.read($0.text(0), in: $0.workspace) }
+    function("st_geogfromwkb(bytea) geography") { try WKBReader.read($0.bytes(0)[...], in: $0.workspace) }
+    function("st_geomfromgeojson(text) geometry") { try GeoJSON.read($0.text(0), in: $0.workspace) }
     function("st_geomfromgeojson($) geometry", for: "json jsonb") {
-      try GeoJSON.read($0.arguments.argument(0).jsonText())
+      try GeoJSON.read($0.arguments.argument(0).jsonText(), in: $0.workspace)
     }
     function("st_box2dfromgeohash($) box2d", for: "text text,int") { try $0.cell() }
     function("st_geomfromgeohash($) geometry", for: "text text,int") { Geometry(shape: try $0.cell().flatShape) }
@@ -43,19 +49,26 @@ extension Section {
   private mutating func defineWriters() {
     let plain = "geometry geography text geometry,int geography,int"
     function("st_astext($) text", for: plain) {
-      try WKTWriter(geometry: $0.geometry(), decimals: $0.integer(1, or: 15), isExtended: false).text
+      try WKTWriter(
+        geometry: $0.geometry(), decimals: $0.integer(1, or: 15), isExtended: false, workspace: $0.workspace
+      ).text()
     }
     function("st_asewkt($) text", for: plain) {
-      try WKTWriter(geometry: $0.geometry(), decimals: $0.integer(1, or: 15), isExtended: true).text
+      try WKTWriter(geometry: $0.geometry(), decimals: $0.integer(1, or: 15), isExtended: true, workspace: $0.workspace)
+        .text()
     }
     function("st_asbinary($) bytea", for: "geometry geography geometry,text geography,text") {
       Datum.bytes(try $0.wkb(isExtended: false))
     }
     function("st_asewkb($) bytea", for: "geometry geometry,text") { Datum.bytes(try $0.wkb(isExtended: true)) }
     function("st_ashexewkb($) text", for: "geometry geometry,text") {
-      String(decoding: Hex.text(try $0.wkb(isExtended: true)), as: UTF8.self)
+      let bytes = try $0.wkb(isExtended: true)
+      try $0.workspace.reserve(bytes: 2 * bytes.count)
+      return String(decoding: Hex.text(bytes), as: UTF8.self)
     }
-    let json: Body = { try GeoJSON.text($0.geometry(), decimals: $0.integer(1, or: 9), options: $0.integer(2, or: 8)) }
+    let json: Body = {
+      try GeoJSON.text($0.geometry(), decimals: $0.integer(1, or: 9), options: $0.integer(2, or: 8), in: $0.workspace)
+    }
     function("st_asgeojson(geom geometry, maxdecimaldigits int=9, options int=8) text", json)
     function("st_asgeojson(geog geography, maxdecimaldigits int=9, options int=0) text", json)
     function("st_asgeojson(text) text", json)
@@ -72,7 +85,8 @@ extension Section {
 
   private mutating func defineMarkup() {
     let svg: Body = {
-      try $0.geometry().shape.svg(isRelative: $0.integer(1) != 0, decimals: max(0, $0.integer(2, or: 15)))
+      try $0.geometry().shape.svg(
+        isRelative: $0.integer(1) != 0, decimals: max(0, $0.integer(2, or: 15)), in: $0.workspace)
     }
     function("st_assvg(geom $, rel int=0, maxdecimaldigits int=15) text", for: "geometry geography", svg)
     function("st_assvg(text) text", svg)
@@ -82,8 +96,11 @@ extension Section {
       guard geometry.kind != .collection else {
         throw SQLError.spatial("lwgeom_to_kml2: 'GeometryCollection' geometry type not supported")
       }
-      return try MarkupWriter(format: .kml, geometry: geometry, decimals: call.integer(1, or: 15), prefix: call.text(2))
-        .text(system: nil)
+      return try MarkupWriter(
+        format: .kml, geometry: geometry, decimals: call.integer(1, or: 15), prefix: call.text(2),
+        workspace: call.workspace
+      )
+      .text(system: nil)
     }
     function("st_askml(geom $, maxdecimaldigits int=15, nprefix text='') text", for: "geometry geography", kml)
     function("st_askml(text) text", kml)
@@ -135,10 +152,12 @@ extension Call {
     let shape =
       row.values[place].isNull
       ? #"{"type": null}"#
-      : try GeoJSON.text(Geometry(held: row.values[place].byteArray()), decimals: integer(2), options: 8)
+      : try GeoJSON.text(
+        Geometry(held: row.values[place].byteArray(), in: workspace), decimals: integer(2), options: 8, in: workspace)
     let properties = try row.fields.indices.filter { $0 != place }.map {
       quotedJSON(row.fields[$0].name) + ": " + (try jsonText(row.values[$0], row.fields[$0].type, context))
     }
+    try workspace.reserve(letters: properties.reduce(0) { $0 + $1.utf8.count })
     let list = properties.joined(separator: try flag(3) ? ",\n " : ", ")
     return #"{"type": "Feature", "geometry": \#(shape), "properties": {\#(list)}}"#
   }
@@ -149,7 +168,8 @@ extension Call {
   }
 
   fileprivate func wkb(isExtended: Bool) throws -> [UInt8] {
-    try WKBWriter.bytes(geometry(), isExtended: isExtended, isBigEndian: text(1).uppercased().hasPrefix("XDR"))
+    try WKBWriter.bytes(
+      geometry(), isExtended: isExtended, isBigEndian: text(1).uppercased().hasPrefix("XDR"), in: workspace)
   }
 
   /// - Parameter start: the place of the shape among the arguments.
@@ -163,8 +183,8 @@ extension Call {
     if geometry.isEmpty { return nil }
     let writer = try MarkupWriter(
       format: version == 2 ? .gml2 : .gml3, geometry: geometry, decimals: integer(start + 1, or: 15),
-      prefix: text(start + 3, or: "gml"))
-    return writer.text(
+      prefix: text(start + 3, or: "gml"), workspace: workspace)
+    return try writer.text(
       system: geometry.srid == 0 ? nil : try ReferenceSystems.name(of: geometry.srid, isLong: options == 1))
   }
 }

@@ -116,7 +116,7 @@ extension Call {
   }
 
   fileprivate func spheroid(at place: Int) throws -> Spheroid {
-    try Spheroid(parsing: String(decoding: bytes(place), as: UTF8.self))
+    try Spheroid(parsing: String(decoding: bytes(place), as: UTF8.self), in: workspace)
   }
 
   /// Between the places that are nearest on the sphere. Nil where a shape is empty.

@@ -61,10 +61,9 @@ extension Section {
 
   private mutating func defineValidity() {
     function("st_isvalid(geometry) bool") { call in
-      let geometry = try call.geometry()
+      let wkb = try GEOS.bytes(of: call.geometry(), isOnlyChecked: true, in: call.workspace)
       return try GEOS.run(call.context) { geos in
-        try (try? geos.handle(geometry, isOnlyChecked: true)).map { try geos.truth(GEOSisValid_r(geos.context, $0)) }
-          ?? false
+        try (try? geos.handle(wkb: wkb)).map { try geos.truth(GEOSisValid_r(geos.context, $0)) } ?? false
       }
     }
     function("st_isvalidreason(geometry) text") { call in

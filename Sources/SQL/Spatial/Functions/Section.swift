@@ -126,7 +126,8 @@ struct Section {
     add(
       signature,
       .general { (arguments, context) throws(SQLError) in
-        try typed { try body(Call(arguments, context))?.datum(as: result) ?? .null }
+        let call = Call(arguments, context)
+        return try typed { try body(call)?.datum(as: result, in: call.workspace) ?? .null }
       })
   }
 

@@ -8,6 +8,7 @@ final class GEOS {
 
   let context: OpaquePointer
   private let evaluation: EvaluationContext
+  private let workspace: Workspace
   private var owned: [Handle] = []
   private var message = ""
   private var questionCount = 0
@@ -19,6 +20,7 @@ final class GEOS {
   private init(_ evaluation: EvaluationContext) {
     context = GEOS_init_r()
     self.evaluation = evaluation
+    workspace = Workspace(evaluation)
   }
 
   static func run<Result>(_ evaluation: EvaluationContext, _ work: (GEOS) throws -> Result) throws -> Result {
@@ -53,7 +55,11 @@ final class GEOS {
     return interruption != nil
   }
 
-  private func failure() -> SQLError { interruption ?? .spatial("GEOS error: \(message)") }
+  func failure() -> SQLError {
+    if let interruption { return interruption }
+    if message == "std::bad_alloc" { return SQLError(.outOfMemory, "GEOS needs more memory than memory_mib allows") }
+    return .spatial("GEOS error: \(message)")
+  }
 
   func own(_ handle: Handle?) throws -> Handle {
     guard let handle else { throw failure() }
@@ -61,36 +67,26 @@ final class GEOS {
     return handle
   }
 
+  func handle(_ geometry: Geometry, isOnlyChecked: Bool = false) throws -> Handle {
+    try handle(wkb: Self.bytes(of: geometry, isOnlyChecked: isOnlyChecked, in: workspace))
+  }
+
+  func handle(wkb: [UInt8]) throws -> Handle { try own(GEOSGeomFromWKB_buf_r(context, wkb, wkb.count)) }
+
   /// Without `m`, which GEOS lacks. A line of one vertex gets that twice, as in PostGIS. GEOS crashes on some empty parts, and on
   /// coordinates whose products are no numbers, so it gets neither.
   /// - Parameter isOnlyChecked: whether the caller only asks if the shape is valid.
-  func handle(_ geometry: Geometry, isOnlyChecked: Bool = false) throws -> Handle {
-    guard isOnlyChecked || geometry.shape.vertices.allSatisfy({ Self.takes($0.x) && Self.takes($0.y) }) else {
+  static func bytes(of geometry: Geometry, isOnlyChecked: Bool = false, in workspace: Workspace) throws -> [UInt8] {
+    guard isOnlyChecked || geometry.shape.vertices.allSatisfy({ takes($0.x) && takes($0.y) }) else {
       throw SQLError.spatial("Geometry contains a coordinate that is NaN, or not of a size between 1e-100 and 1e100")
     }
     let shape = geometry.shape.compactMapLeaves {
       $0.kind == .line && $0.paths.first?.count == 1 ? Shape(line: $0.vertices + $0.vertices) : $0
     }
-    let bytes = WKBWriter.bytes(Geometry(shape: shape, hasZ: geometry.hasZ), isExtended: true)
-    return try own(GEOSGeomFromWKB_buf_r(context, bytes, bytes.count))
+    return try WKBWriter.bytes(Geometry(shape: shape, hasZ: geometry.hasZ), isExtended: true, in: workspace)
   }
 
   static func takes(_ number: Double) -> Bool { number == 0 || (1e-100...1e100).contains(abs(number)) }
-
-  /// Takes a result over.
-  func geometry(_ result: Handle?, srid: Int32, wantsZ: Bool) throws -> Geometry {
-    let handle = try own(result)
-    let writer = GEOSWKBWriter_create_r(context)
-    defer { GEOSWKBWriter_destroy_r(context, writer) }
-    let hasZ = wantsZ && GEOSHasZ_r(context, handle) == 1
-    GEOSWKBWriter_setOutputDimension_r(context, writer, hasZ ? 3 : 2)
-    var count = 0
-    guard let bytes = GEOSWKBWriter_write_r(context, writer, handle, &count) else { throw failure() }
-    defer { GEOSFree_r(context, bytes) }
-    var geometry = try WKBReader.read(Array(UnsafeBufferPointer(start: bytes, count: count))[...], allowsMixed: true)
-    geometry.srid = srid
-    return geometry
-  }
 
   func truth(_ result: CChar) throws -> Bool {
     guard result != 2 else { throw failure() }

@@ -134,7 +134,8 @@ final class PROJ: @unchecked Sendable {
     return try geometry.shape.mapVertices { vertex in
       try checkCancellation()
       proj_errno_reset(operation)
-      let moved = proj_trans(operation, PJ_FWD, proj_coord(vertex.x, vertex.y, vertex.z, 0)).xyz
+      // Infinity says that the time of the measurement is unknown. With any other, a datum that moves with its plate adds the drift.
+      let moved = proj_trans(operation, PJ_FWD, proj_coord(vertex.x, vertex.y, vertex.z, .infinity)).xyz
       let code = proj_errno(operation)
       guard code == 0 else {
         throw SQLError.spatial(

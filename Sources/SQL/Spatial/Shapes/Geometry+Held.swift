@@ -1,18 +1,19 @@
 import Values
 
 extension Geometry {
-  init(held: [UInt8]) throws {
+  init(held: [UInt8], in workspace: Workspace) throws {
     guard let stored = HeldShape(held) else { throw SQLError(.dataCorrupted, "a stored shape is damaged") }
-    self = try WKBReader.read(stored.ewkb)
+    self = try WKBReader.read(stored.ewkb, in: workspace)
   }
 
   /// - Throws: for a `geography` that is not in degrees, or has an edge between opposite points.
-  func held(as kind: TypeKind) throws -> [UInt8] {
+  func held(as kind: TypeKind, in workspace: Workspace) throws -> [UInt8] {
     guard shape.depth <= Shape.depthMax else { throw SQLError.tooDeep }
     let own = kind == .geography ? try onGlobe() : self
+    let ewkb = try WKBWriter.bytes(own, isExtended: true, in: workspace)
     let plane = own.shape.extent
     let extent = kind == .geography ? try Globe.extent(of: own.shape) : plane
-    return HeldShape.held(order: own.order(of: plane), extent: extent, ewkb: WKBWriter.bytes(own, isExtended: true))
+    return HeldShape.held(order: own.order(of: plane), extent: extent, ewkb: ewkb)
   }
 
   /// In a system of degrees, with its coordinates in their ranges.

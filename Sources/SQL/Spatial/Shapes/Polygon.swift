@@ -40,13 +40,14 @@ extension FunctionLibrary {
   /// Those that test a point. The others are refused.
   mutating func definePolygonFunctions() {
     unary("poly_npoints") { polygon throws(SQLError) in
-      .int4(Int32(Polygon(held: try polygon.byteArray()).points.count))
+      .int4(Int32(try polygon.byteArray().count / 16))
     }
     for (routine, place) in [("poly_contain_pt", 0), ("pt_contained_poly", 1)] {
       general(Routine(name: routine)) { (arguments, context) throws(SQLError) in
         let call = Call(arguments, context)
         return try Spatial.typed {
-          .bool(try Polygon(held: call.bytes(place)).contains(Point(held: call.bytes(1 - place))))
+          try call.workspace.reserve(vertices: call.bytes(place).count / 16)
+          return .bool(try Polygon(held: call.bytes(place)).contains(Point(held: call.bytes(1 - place))))
         }
       }
     }

@@ -56,10 +56,12 @@ struct GroupedAggregate: Sendable {
     if taken == groups.count { return }
     var keys: [Column] = []
     for key in order { keys.append(try key.evaluate(batch, context)) }
-    try addByState(columns, keys, groups, rows: taken..<groups.count)
+    try addByState(columns, keys, groups, rows: taken..<groups.count, context)
   }
 
-  private mutating func addByState(_ columns: [Column], _ keys: [Column], _ groups: [Int32], rows: Range<Int>)
+  private mutating func addByState(
+    _ columns: [Column], _ keys: [Column], _ groups: [Int32], rows: Range<Int>, _ context: EvaluationContext
+  )
     throws(SQLError)
   {
     if let loop = loop.take() {
@@ -73,7 +75,8 @@ struct GroupedAggregate: Sendable {
       let first = columns.first?.datum(row, as: arguments[0].type.kind) ?? .null
       let second = columns.count > 1 ? columns[1].datum(row, as: arguments[1].type.kind) : .null
       let before = grows ? states[group].sizeEstimate : 0
-      try states[group].accumulate(first, second, keys: zip(keys, order).map { $0.datum(row, as: $1.type.kind) })
+      try states[group].accumulate(
+        first, second, keys: zip(keys, order).map { $0.datum(row, as: $1.type.kind) }, context)
       if grows { stateBytes += states[group].sizeEstimate - before }
     }
   }

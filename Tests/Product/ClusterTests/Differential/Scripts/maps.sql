@@ -58,6 +58,8 @@ SELECT to_json(at), at::jsonb, row_to_json(p) FROM (SELECT at FROM places WHERE 
 SELECT st_asgeojson(p.*), st_asgeojson(p.*, 'p', 1, true) FROM (SELECT k, at, p, 'a"b' AS note, NULL::int AS none FROM places WHERE k = 1) p
 SELECT st_distance('POINT(0 0)', 'POINT(3 4)'), st_distance('POINT(0 0)'::geography, 'POINT(0 1)', use_spheroid => false)
 SELECT st_astext(st_transform('POINT(1 2)', '+proj=longlat +datum=WGS84', 'EPSG:3857'), 3)
+SELECT st_astext(st_transform('SRID=9000;LINESTRING(151.2 -33.87,151.21 -33.87)', 7844), 5), st_astext(st_transform('SRID=9000;LINESTRING(13.4 52.5,13.41 52.5)', 4258), 5)
+SELECT st_area(st_memunion(st_makeenvelope(n, 0, n + 2, 1))) FROM generate_series(1, 100) n
 SELECT round(st_distance('LINESTRING(80 -60,80 60)'::geography, 'POINT(170 0)'::geography, false))
 SELECT st_srid('{"type":"Point","coordinates":[1,2]}'::geometry), st_relatematch('0FFFFF212', 'T********'), st_hasarc('POINT(1 2)')
 SELECT st_geomfromtext('POINT(1)') -- fails
