@@ -52,7 +52,7 @@ public enum Format: String, CaseIterable, Sendable {
 
   @inlinable public var version: UInt8 {
     switch self {
-    case .directory: 14
+    case .directory: 15
     case .folderRecord: 1
     case .reachedTime: 1
     case .logSegment: 1

@@ -46,7 +46,7 @@ package struct SessionFacts: Sendable {
 /// What the server says it is: clients choose their SQL by it.
 package enum ServerVersion {
   /// The number of this release of Apus. The program and its packages take it from here.
-  package static let release = "0.3.0"
+  package static let release = "0.4.0"
 
   package static func text(in dialect: Dialect) -> String {
     "PostgreSQL \(dialect.version) (Apus \(release)) on \(platform), 64-bit"

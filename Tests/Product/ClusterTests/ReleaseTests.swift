@@ -1,3 +1,4 @@
+import Coding
 import Foundation
 import LiveWorkloads
 import Testing
@@ -6,13 +7,19 @@ import Testing
 struct ReleaseTests {
   private static let repository = SharedCluster.repository
 
-  @Test("names its number and its commit, and the manual says what it asks of its users")
+  @Test("names its number and its commit, and the changelog says what it asks of its users")
   func version() throws {
     let said = try Program.run(SharedCluster.binary.path, ["--version"]).text
     let form = /apus (\d+\.\d+\.\d+) \(commit (?:[0-9a-f]{8,}(?:-dirty)?|unknown)(?:, unoptimized)?\)\n/
     let number = try #require(said.wholeMatch(of: form), "\(said)").1
-    let page = Self.repository.appending(path: "Sources/apus/apus.docc/Upgrades.md")
-    #expect(try String(contentsOf: page, encoding: .utf8).contains("\n### \(number)\n"))
+    let page = Self.repository.appending(path: "Sources/apus/apus.docc/Changelog.md")
+    let changelog = try String(contentsOf: page, encoding: .utf8)
+    #expect(changelog.contains("\n## \(number)\n"))
+    // Each cluster version has a row and a release of its own, so the version cannot rise without the number.
+    let releases = changelog.matches(of: /\n\| \[([\w.]+)\]\(#\w+\) \| (\d+) \|/).map(\.output)
+    #expect(releases.first?.1 == number)
+    #expect(releases.map { UInt8($0.2) } == (11...Format.directory.version).reversed())
+    #expect(Set(releases.map(\.1)).count == releases.count)
     let chart = try String(contentsOf: Self.repository.appending(path: "cluster/chart/Chart.yaml"), encoding: .utf8)
     #expect(chart.contains("\nversion: \(number)\nappVersion: \(number)\n"))
   }
