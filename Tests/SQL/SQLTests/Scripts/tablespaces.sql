@@ -33,7 +33,7 @@ CONTEXT: JSON data, line 1: {"num_replicas": 3
 CREATE TABLESPACE t WITH (survive = 'zone', seq_page_cost = 1);
 ----
 ERROR: 22023: unrecognized parameter "seq_page_cost"
-HINT: A tablespace has replica_placement, or survive and regions; read_replica_placement; and backup_destination.
+HINT: A tablespace has replica_placement, or survive and regions; read_replica_placement; backup_destination; and export_common_shares.
 
 CREATE TABLESPACE t WITH (survive = 'zone', read_replica_placement = '{"num_replicas": 1}');
 ----
