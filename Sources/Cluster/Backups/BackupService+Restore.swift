@@ -104,7 +104,7 @@ extension BackupService {
       }
       let hold = gateway.holdHistory(from: time)
       defer { extendLifetime(hold) }
-      let version = try await node.reachCatalogVersion(at: time)
+      let version = try await gateway.reachCatalogVersion(at: time)
       let live = gateway.catalog
       let scope = try await job.perform { BranchScope(of: origin, in: live, since: version) }
       if scope.objects != nil { runtime.faults.probe("a branch reads no object of other databases") }

@@ -119,19 +119,7 @@ extension Gateway {
 extension NodeCore {
   /// This node's catalog, once it has every change up to a time.
   package func catalog(asNewAs time: HybridTime) async throws(SQLError) -> CatalogSnapshot {
-    _ = try await reachCatalogVersion(at: time)
+    try await gateway.reachCatalogVersion(at: time)
     return catalog.current
-  }
-
-  /// Waits until this node's catalog has every change up to a time.
-  /// - Returns: the catalog's version at that time.
-  func reachCatalogVersion(at time: HybridTime) async throws(SQLError) -> UInt64 {
-    var ranges = [KeyRange(prefix: CatalogRecord.Key.version.encoded)].compactMap { $0 }
-    var entries = VersionRun.Entries(of: try await gateway.export(firstOf: &ranges, since: nil, at: time).bytes)
-    guard (try? entries.next()) == true,
-      case .version(let version)? = try? CatalogRecord.decode(key: .version, value: entries.row)
-    else { return 0 }
-    await catalogReplica.reached(version)
-    return version
   }
 }

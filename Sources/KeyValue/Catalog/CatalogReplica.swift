@@ -96,6 +96,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
   private func apply(_ batches: [AppliedWrite], to state: inout State) {
     for batch in batches {
       var replaced: [TableID: TableDescriptor?] = [:]
+      let held = state.pending
       for document in batch.documents {
         if case .table(let id)? = CatalogRecord.Key(decoding: document.documentKey), !replaced.keys.contains(id) {
           replaced.updateValue(state.tables[id], forKey: id)
@@ -106,6 +107,8 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       for (id, old) in replaced.sorted(by: { $0.key < $1.key }) {
         let (revision, new) = (Revisions.Revision(version: state.version, time: clock.latest()), state.tables[id])
         state.revisions.note(revision, of: id, from: old, to: new, committed: batch.time)
+        let former = old.map { held[id]?.defined($0) ?? $0 }
+        state.revisions.history.note(from: former, to: new, at: batch.time, version: state.version)
         state.changes?.append((old, new))
       }
     }
@@ -133,6 +136,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         let (revision, object) = (Revisions.Revision(version: state.version, time: time), state.tables[id])
         state.revisions.note(revision, of: id, from: nil, to: object, committed: time, isLoaded: true)
       }
+      state.revisions.history = ObjectHistory(start: state.revisions.latest)
     }
     publish(ifNewerThan: 0)
   }

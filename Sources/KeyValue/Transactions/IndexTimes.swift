@@ -18,13 +18,3 @@ final class IndexTimes: Sendable {
     return times?.indexes.prefix { $0.since > time }.map(\.relation) ?? []
   }
 }
-
-extension CatalogSnapshot {
-  /// The same catalog, in which no plan reads these indexes.
-  func avoiding(_ indexes: [TableID]) -> CatalogSnapshot {
-    CatalogSnapshot(
-      version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics, isBalancing: isBalancing, clusterVersion: clusterVersion,
-      revisions: revisions, incomplete: incomplete.union(indexes))
-  }
-}

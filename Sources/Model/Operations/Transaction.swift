@@ -15,8 +15,6 @@ package struct TransactionOptions: Hashable, Sendable {
   package var snapshot: HybridTime?
   /// The time that the client has named for its reads. It gets no rows that it could not have read then.
   package var chosenTime: HybridTime? { readTime ?? snapshot }
-  /// Whether that time is of a snapshot that the session has imported. It stays at the gateway.
-  package var isImported = false
   /// The session that runs it, for those who ask who waits for whom; nil where it is no client's.
   package var processID: Int32?
   /// Whether it may only touch tablets whose voters are all in its coordinator's region (`apus.home_region_only`).
@@ -63,6 +61,14 @@ package protocol Transaction: AnyObject, Sendable {
 
   /// Whether `catalog` may have what others do not see: own changes, or relations that were dropped after its snapshot.
   var seesOwnCatalog: Bool { get }
+
+  /// The definitions at the time of the transaction's one snapshot, for the system catalogs. No plan may be made with them.
+  /// - Returns: nil where it has no such snapshot, or has changed definitions itself.
+  /// - Throws: 40001 or 72000 where this node does not have them.
+  func snapshotCatalog() async throws(SQLError) -> CatalogSnapshot?
+
+  /// The same without a wait. It may also be nil where no definition is known to have changed since.
+  var knownSnapshotCatalog: CatalogSnapshot? { get }
 
   /// Whether its reads are as of a time that is fixed already, also those of later statements.
   var hasSnapshot: Bool { get }

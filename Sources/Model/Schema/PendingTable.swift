@@ -57,6 +57,16 @@ package struct PendingTable: Sendable {
   /// As the owner sees it now.
   package var newest: TableDescriptor? { states.last?.table }
 
+  /// The table that all sessions see, with the indexes ready that the owner hides.
+  package func defined(_ base: TableDescriptor) -> TableDescriptor {
+    var table = base
+    for (place, index) in base.indexes.enumerated()
+    where index.state == .dropping && hiddenIndexes.contains(index.relation) {
+      table.indexes[place].state = .ready
+    }
+    return table
+  }
+
   /// The version that the table gets when a rollback drops all states.
   package var restoredVersion: UInt32 { lastVersion + 1 }
 }
@@ -79,6 +89,25 @@ extension CatalogSnapshot {
     return CatalogSnapshot(
       version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
       retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion)
+  }
+
+  /// Whether an index is complete and belongs to its table's committed definition. An open transaction that drops it keeps only readers
+  /// from it. A statement that writes is bound with it, and then waits for that transaction.
+  package func isDefined(_ index: IndexDescriptor, of table: TableID) -> Bool {
+    index.state.isReadable || index.state == .dropping && pending[table]?.hiddenIndexes.contains(index.relation) == true
+  }
+
+  /// The objects with all such indexes ready.
+  var definedObjects: ObjectTable {
+    var objects = tables
+    for (id, held) in pending where !held.hiddenIndexes.isEmpty { objects[id] = tables[id].map(held.defined) }
+    return objects
+  }
+
+  /// The catalog with these objects, as the system catalogs show it. No plan may be made with it.
+  package var asDefined: CatalogSnapshot {
+    guard pending.values.contains(where: { !$0.hiddenIndexes.isEmpty }) else { return self }
+    return derived.value(for: TableID(0)) { with(definedObjects) } ?? self
   }
 
   /// Whether a transaction has made or emptied the table: no other transaction can have rows in it, except in `transferredStorages`.

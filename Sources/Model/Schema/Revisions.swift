@@ -30,7 +30,7 @@ package struct Revisions: Sendable {
   package private(set) var lastBirth = HybridTime.zero
   /// The version of the catalog that last removed an object. It stands for all objects that are gone.
   fileprivate var lastRemoval: UInt64 = 0
-  package var rights = RightsHistory()
+  package var history = ObjectHistory()
 
   package init() {}
 
@@ -63,27 +63,10 @@ package struct Revisions: Sendable {
       revision.readLimits = limits
       objects[id] = revision
     }
-    rights.note(id, from: old, to: new, at: revision.time)
   }
 }
 
 extension CatalogSnapshot {
-  /// The objects that were surely created after a time.
-  package func objects(bornAfter time: HybridTime) -> Set<TableID> {
-    guard time < revisions.lastBirth else { return [] }
-    return Set(tables.values.map(\.id).filter { revisions.objects[$0]?.birth ?? .zero > time })
-  }
-
-  /// A view of the catalog that lacks some objects.
-  package func without(_ ids: some Sequence<TableID>) -> CatalogSnapshot {
-    var rest = tables
-    for id in ids { rest[id] = nil }
-    return CatalogSnapshot(
-      version: version, tables: rest, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics, isBalancing: isBalancing, clusterVersion: clusterVersion,
-      revisions: revisions, incomplete: incomplete)
-  }
-
   /// Whether any object may have been dropped after a version of the catalog.
   package func hasRemovedObjects(since version: UInt64) -> Bool { revisions.lastRemoval > version }
 

@@ -367,7 +367,8 @@ struct ConstraintBuilder {
       let matching = table.indexes.filter { index in
         let keys = index.userKeys(of: table)
         let isOfKind = hasPeriod ? index.isTemporal && keys.last?.column == positions.last : index.isUnique
-        return isOfKind && index.predicate == nil && index.state.isReadable && keys.count == wanted.count
+        return isOfKind && index.predicate == nil && context.catalog.isDefined(index, of: table.id)
+          && keys.count == wanted.count
           && Set(keys.compactMap(\.column)) == wanted
       }
       let isPlain = table.partitioning == nil && context.catalog.tables[table.id]?.partition == nil

@@ -203,7 +203,7 @@ struct TableBuilder {
       }
     }
     guard like.options.contains(.indexes) else { return }
-    for index in source.indexes where index.state.isReadable {
+    for index in source.indexes where context.catalog.isDefined(index, of: source.id) {
       let keys = index.userKeys(of: source).map {
         IndexKey(
           expression: moved($0.expression), sql: $0.sql, isDescending: $0.isDescending, nullsFirst: $0.nullsFirst)

@@ -222,7 +222,9 @@ package struct Executor: Sendable {
 
   /// The rows of a system view.
   /// - Parameter filter: the view may leave out the rows that fail it.
-  func rows(of view: VirtualTable, where filter: Expression?, as node: PlanNode, _ demand: Demand) async -> [Row] {
+  func rows(of view: VirtualTable, where filter: Expression?, as node: PlanNode, _ demand: Demand)
+    async throws(SQLError) -> [Row]
+  {
     facts.gatewayNeed?.note()
     var conditions = filter?.foldConstants(evaluation).conjuncts ?? []
     if conditions.contains(where: \.isNeverTrue) { return [] }
@@ -233,6 +235,10 @@ package struct Executor: Sendable {
       catalog: ownStatistics?.applied(to: catalog) ?? catalog, dataPlane: dataPlane, settings: settings, facts: facts,
       registry: registry,
       views: session.virtualTables, filter: .conjunction(conditions))
+    if view.showsDefinitions {
+      let defined = try await transaction?.snapshotCatalog() ?? catalog.asDefined
+      input.catalog = ownStatistics?.applied(to: defined) ?? defined
+    }
     input.keepForStatement = { [owner = commonRows.outermost] in owner.keep($0) }
     return await view.rows(input)
   }

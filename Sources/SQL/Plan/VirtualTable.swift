@@ -37,6 +37,12 @@ package struct VirtualTable: Sendable {
     self.hiddenCount = hiddenCount
     self.rows = rows
   }
+
+  /// Whether its rows describe definitions, and so follow the transaction's snapshot. The others show the cluster's present state.
+  package var showsDefinitions: Bool {
+    if schema == "sys" || name.hasPrefix("pg_stat_") || name.hasPrefix("pg_statio_") { return false }
+    return !["pg_stats", "pg_locks", "pg_settings", "pg_replication_slots"].contains(name)
+  }
 }
 
 /// All views there are.
@@ -44,6 +50,8 @@ package struct VirtualTables: Sendable {
   /// What views are made from, as one execution sees it.
   package struct Input: Sendable {
     package var catalog: CatalogSnapshot
+    /// The one that says what the role may do, also where the rows are those of an earlier time.
+    private let catalogOfRights: CatalogSnapshot
     package var dataPlane: any DataPlane
     package var settings: Settings
     package var facts: SessionFacts
@@ -61,6 +69,7 @@ package struct VirtualTables: Sendable {
       registry: SessionRegistry, views: VirtualTables, filter: Expression? = nil
     ) {
       self.catalog = catalog
+      catalogOfRights = catalog
       self.dataPlane = dataPlane
       self.settings = settings
       self.facts = facts
@@ -69,7 +78,7 @@ package struct VirtualTables: Sendable {
       self.filter = filter
     }
 
-    package var rights: Rights { facts.rights(of: settings.role, in: catalog) }
+    package var rights: Rights { facts.rights(of: settings.role, in: catalogOfRights) }
   }
 
   /// The objects that rows are needed about.

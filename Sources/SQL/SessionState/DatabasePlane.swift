@@ -66,6 +66,7 @@ package struct DatabaseName: Hashable, Sendable {
     var other = TableDescriptor.publicSchema
     other.name = ""
     tables[other.id] = other
+    tables.past = catalog.past
     return CatalogSnapshot(
       version: catalog.version, tables: tables, tablets: catalog.tablets, nodes: catalog.nodes,
       tablespaces: catalog.tablespaces, pending: catalog.pending, retired: catalog.retired, drawn: catalog.drawn,
@@ -307,6 +308,12 @@ private final class DatabaseTransaction: Transaction {
   }
   var changesSchema: Bool { cluster.changesSchema }
   var seesOwnCatalog: Bool { cluster.seesOwnCatalog }
+  var knownSnapshotCatalog: CatalogSnapshot? { cluster.knownSnapshotCatalog.map { views.view(of: $0, database) } }
+
+  func snapshotCatalog() async throws(SQLError) -> CatalogSnapshot? {
+    try await cluster.snapshotCatalog().map { views.view(of: $0, database) }
+  }
+
   var hasSnapshot: Bool { cluster.hasSnapshot }
   func mayMissRows(of table: TableID) -> Bool { cluster.mayMissRows(of: table) }
 

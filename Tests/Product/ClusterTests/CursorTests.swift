@@ -50,6 +50,23 @@ extension ClusterTests {
     #expect(error?.sqlState == "40001")
   }
 
+  @Test("A serializable transaction commits its own loss of partitions", arguments: ["TRUNCATE", "DROP TABLE"])
+  func ownLossOfPartitions(command: String) throws {
+    let session = try PostgresConnection(try SharedCluster.running().targets[0])
+    try session.execute(
+      """
+      CREATE TABLE thinned (k int PRIMARY KEY, v int) PARTITION BY LIST (k); CREATE INDEX ON thinned (v);
+      CREATE TABLE thinned_1 PARTITION OF thinned FOR VALUES IN (1); CREATE TABLE thinned_2 PARTITION OF thinned DEFAULT;
+      INSERT INTO thinned VALUES (1, 1), (2, 2)
+      """)
+    defer { _ = try? session.execute("ROLLBACK; DROP TABLE thinned") }
+    for name in ["thinned_1", "thinned_2"] {
+      let reads = "SELECT count(*) FROM thinned; SELECT k FROM thinned WHERE v = 2"
+      try session.execute("BEGIN ISOLATION LEVEL SERIALIZABLE; \(command) \(name); \(reads); COMMIT")
+    }
+    #expect(try session.execute("TABLE thinned").rows.isEmpty)
+  }
+
   @Test("A cursor does not see what others commit after it was opened", arguments: ["k >= 0", "id > 0"])
   func cursorAmongOthers(condition: String) throws {
     let cluster = try SharedCluster.running()

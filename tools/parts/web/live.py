@@ -89,6 +89,37 @@ def policies(scene: Scene) -> None:
     message = ann.next("system")["message"]
     require("22P02" in message and "confidential" not in message, f"a failed policy has given {message}")
     ann.next("phx_error")
+    earlier_rights(scene)
+
+
+def earlier_rights(scene: Scene) -> None:
+    """`since` gives no change that its subscriber could not have got at the commit."""
+    scene.sql(
+        """
+        CREATE ROLE editors;
+        CREATE FUNCTION hidden.has_joined(int) RETURNS bool LANGUAGE plpgsql STABLE SECURITY DEFINER
+          AS 'BEGIN RETURN hidden.is_member($1); END';
+        CREATE TABLE minutes (id int PRIMARY KEY, room int);
+        ALTER TABLE minutes ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY joined ON minutes USING (hidden.has_joined(room));
+        GRANT SELECT ON minutes TO authenticated;
+        ALTER PUBLICATION supabase_realtime ADD TABLE minutes
+        """
+    )
+    token = scene.token(user=BOB)
+    position = Subscriber(scene, token).join({"table": "minutes"}).position
+    scene.sql("INSERT INTO minutes VALUES (1, 8)")
+    scene.sql(f"INSERT INTO hidden.members VALUES (8, '{BOB}')")
+    scene.sql("INSERT INTO minutes VALUES (2, 8)")
+    # Once the node's stream has given a later change, the next subscriber has to catch up on these.
+    witness = Subscriber(scene, token).join({"table": "minutes"})
+    scene.sql("INSERT INTO minutes VALUES (3, 8)")
+    witness.change()
+    late = Subscriber(scene, token).join({"table": "minutes"}, since=position)
+    same([late.change()[1] for _ in range(2)], [{"id": key, "room": 8} for key in (2, 3)], "a new member's changes")
+    scene.sql("GRANT editors TO authenticated")
+    same(Subscriber(scene, token).refusal({"table": "minutes"}, since=position), "55000", "a later membership")
+    scene.sql("DROP TABLE minutes; DROP ROLE editors; DELETE FROM hidden.members WHERE room = 8")
 
 
 def expiry(scene: Scene) -> None:

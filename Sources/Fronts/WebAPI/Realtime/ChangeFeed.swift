@@ -150,7 +150,7 @@ final class ChangeFeed: Sendable {
     while let (members, limit) = lateMembers(), let start = members.map(\.start).min() {
       let stream = known.flatMap { $0.position == start ? $0 : nil } ?? stream(from: start)
       known = stream
-      do throws(SQLError) { try await read(stream, through: limit, for: members, isPatient: true) } catch {
+      do throws(SQLError) { try await read(stream, through: limit, for: members, isLate: true) } catch {
         // History may be gone only for the earliest ones. The others get a stream of their own in the next round.
         let lost = members.filter { $0.start <= stream.position }
         fail(lost.isEmpty ? members : lost, with: error)
@@ -191,10 +191,11 @@ final class ChangeFeed: Sendable {
     return ChangeStream(order, from: position, through: services.node.gateway, on: services.node.configuration.node)
   }
 
-  /// - Parameter isPatient: whether to give the members time to read each batch. Otherwise a large transaction drops the slower ones.
+  /// - Parameter isLate: whether the members have begun in the past. They get time to read each batch, where a large transaction would
+  ///   drop the slower ones.
   /// - Returns: whether there was any change.
   @discardableResult
-  private func read(_ stream: ChangeStream, through limit: HybridTime, for members: [Member], isPatient: Bool = false)
+  private func read(_ stream: ChangeStream, through limit: HybridTime, for members: [Member], isLate: Bool = false)
     async throws(SQLError) -> Bool
   {
     var members = members
@@ -205,14 +206,18 @@ final class ChangeFeed: Sendable {
       if batch.isEmpty { return }
       if hasChanged { members = state.withLock { state in members.filter(state.has) } }
       let deadline = services.now + Self.readingNanoseconds
-      while isPatient, services.now < deadline,
+      while isLate, services.now < deadline,
         members.contains(where: { $0.channel.outbox.unsentBytes > Limits.unsentBytes / 4 })
       {
         await services.queryLoop.sleep(nanoseconds: Self.pauseNanoseconds)
       }
-      let deliveries = await visibility.deliveries(of: exchange(&batch, with: []), to: members)
-      for (channel, delivery) in deliveries where delivery.failure != nil { remove(channel) }
-      Delivery.send(deliveries)
+      let changes = exchange(&batch, with: [])
+      for part in isLate ? visibility.parts(ofLate: changes) : [changes] {
+        let deliveries = await visibility.deliveries(of: part, to: members, isLate: isLate)
+        for (channel, delivery) in deliveries where delivery.failure != nil { remove(channel) }
+        Delivery.send(deliveries)
+        if isLate { members = state.withLock { state in members.filter(state.has) } }
+      }
       batchBytes = 0
       hasChanged = true
     }

@@ -46,8 +46,8 @@ struct PublishedTables {
   func requireSameDefinitions(since time: HybridTime) throws(SQLError) {
     guard catalog.revisions.latest > time else { return }
     let hasChanged = catalog.tables.values.contains { object in
-      catalog.revisions.objects[object.id]?.time ?? .zero > time && !object.isTemporary && !object.isOfOtherDatabase
-        && !(object.isSchema && TemporarySchema.processID(of: object.name) != nil)
+      catalog.revisions.objects[object.id]?.time ?? .zero > time && !object.isOfSession
+        && (!object.isOfOtherDatabase || object.role != nil)
     }
     guard hasChanged else { return }
     throw SQLError(

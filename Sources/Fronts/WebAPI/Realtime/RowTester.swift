@@ -1,3 +1,4 @@
+import Keys
 import RestQueries
 import Runtime
 import Values
@@ -8,6 +9,8 @@ final class RowTester: Sendable {
     var test: RowTest
     var parameters: [ArraySlice<UInt8>?]
     var caller: Caller
+    /// Set where the policies are to judge as they would have at an earlier time.
+    var time: HybridTime?
   }
 
   private let services: APIServices
@@ -62,6 +65,10 @@ final class RowTester: Sendable {
     var failure: SQLError?
     do throws(SQLError) {
       let name = try await session.prepare(query.test.sql, for: query.test)
+      if let time = query.time {
+        try await session.parse("BEGIN AS OF SYSTEM TIME \(time.microseconds).\(time.logical)")
+        try await session.run("", [], mayCommit: false) { _, _, _ in }
+      }
       try await session.run(name, query.parameters, mayCommit: true) { rows, _, _ throws(SQLError) in
         for row in rows { numbers.insert(Int(try row[0].integer())) }
       }
@@ -69,6 +76,7 @@ final class RowTester: Sendable {
     } catch {
       failure = error
     }
+    if query.time != nil { await session.rollBack() }
     await pool.giveBack(session)
     if let failure { throw failure }
     return numbers

@@ -54,15 +54,28 @@ final class Visibility: @unchecked Sendable {
 
   // MARK: For a batch
 
-  func deliveries(of batch: [RowChange], to members: [ChangeFeed.Member]) async -> [(RealtimeChannel, Delivery)] {
+  /// A policy that reads rows has to allow an earlier change also as of its commit. One query has one time, so each transaction is then a
+  /// batch of its own.
+  func parts(ofLate batch: [RowChange]) -> [[RowChange]] {
+    let catalog = services.catalog
+    guard batch.contains(where: { catalog.tables[$0.table.id]?.hasReadingPolicies == true }) else { return [batch] }
+    return Dictionary(grouping: batch, by: \.transaction.commit).sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  /// - Parameter isLate: whether the batch is one of `parts(ofLate:)`.
+  func deliveries(of batch: [RowChange], to members: [ChangeFeed.Member], isLate: Bool) async -> [(
+    RealtimeChannel, Delivery
+  )] {
     do throws(SQLError) {
-      return try await services.queryLoop.compute { [self] () throws(SQLError) in try await decide(batch, members) }
+      return try await services.queryLoop.compute { [self] () throws(SQLError) in
+        try await decide(batch, members, isLate: isLate)
+      }
     } catch {
       return members.map { ($0.channel, Delivery(failure: error)) }
     }
   }
 
-  private func decide(_ batch: [RowChange], _ members: [ChangeFeed.Member]) async throws(SQLError)
+  private func decide(_ batch: [RowChange], _ members: [ChangeFeed.Member], isLate: Bool) async throws(SQLError)
     -> [(RealtimeChannel, Delivery)]
   {
     try await services.logins.requireCurrentRoles()
@@ -71,12 +84,16 @@ final class Visibility: @unchecked Sendable {
       TableBatch($0, of: batch, in: before)
     }
     let audience = Audience(of: batch, tables, among: members)
-    let answers = await answers(to: audience.questions, about: tables)
+    var answers = await answers(to: audience.questions, about: tables)
+    if isLate { await narrow(&answers, to: audience.questions, about: tables, asOf: batch[0].transaction.time) }
 
     // The queries may have seen other columns or policies than `tables` has.
     try await services.logins.requireCurrentRoles()
     let catalog = services.catalog
-    if tables.contains(where: { $0.hasChanged(in: catalog) }) { return try await decide(batch, members) }
+    if tables.contains(where: { $0.hasChanged(in: catalog) }) {
+      return try await decide(batch, members, isLate: isLate)
+    }
+    if isLate { try PublishedTables(in: catalog).requireSameDefinitions(since: batch[0].transaction.time) }
     var messages = Messages(of: batch, tables, in: catalog, facts: services.facts, memory: services.memory)
     return audience.rejected.map { ($0.channel, Delivery(failure: $0.error)) }
       + audience.listeners.compactMap { listener in
@@ -84,8 +101,23 @@ final class Visibility: @unchecked Sendable {
       }
   }
 
+  /// Leaves the rows that the policies allowed at an earlier time, too.
+  private func narrow(
+    _ known: inout [Result<Set<Int>, SQLError>], to questions: [Audience.Asked], about tables: [TableBatch],
+    asOf time: HybridTime
+  ) async {
+    let open = questions.indices.filter { place in
+      tables[questions[place].question.table].table.hasReadingPolicies && (try? known[place].get())?.isEmpty == false
+    }
+    if open.isEmpty { return }
+    for (place, earlier) in zip(open, await answers(to: open.map { questions[$0] }, about: tables, asOf: time)) {
+      known[place] = known[place].flatMap { present in earlier.map { present.intersection($0) } }
+    }
+  }
+
   /// The questions of the sockets with the fewest come first, so a socket with many takes time only from itself.
-  private func answers(to questions: [Audience.Asked], about tables: [TableBatch]) async -> [Result<Set<Int>, SQLError>]
+  private func answers(to questions: [Audience.Asked], about tables: [TableBatch], asOf time: HybridTime? = nil) async
+    -> [Result<Set<Int>, SQLError>]
   {
     let rows = tables.indices.map { place in
       tables[place].rows(for: questions.lazy.filter { $0.question.table == place }.map(\.question.filter))
@@ -94,10 +126,12 @@ final class Visibility: @unchecked Sendable {
     let queries = order.map { place in
       let question = questions[place].question
       let batch = tables[question.table]
-      return Result { () throws(SQLError) in
-        try query(
+      return Result { () throws(SQLError) -> RowTester.Query in
+        var asked = try query(
           on: try rows[question.table].get(), filteredCount: batch.places.count, of: batch.table, question.filter,
           for: questions[place].caller)
+        asked.time = time
+        return asked
       }
     }
     return zip(order, await tester.run(queries)).sorted { $0.0 < $1.0 }.map { place, answer in

@@ -35,10 +35,7 @@ extension GatewayTransaction {
         if let time { newest.asOf(time, isReadOnly: isReadOnly, isPast: options.readTime != nil) } else {
           newest.view(of: id)
         }
-      if let past = options.chosenTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
-      if options.isImported, let imported = time {
-        view = view.without(tablesAmong: newest.objects(bornAfter: imported))
-      }
+      if let past = options.chosenTime { view = newest.reading(view, asOf: past) }
       let avoided = newer + state.schema.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
       if !avoided.isEmpty { view = view.avoiding(avoided) }
       // A definition has to reach all children.
@@ -72,12 +69,10 @@ extension GatewayTransaction {
   }
 
   /// The time that relations are looked up at which were dropped or emptied since: that of the snapshot. Not where the
-  /// transaction has to be as if it ran when it commits, nor where there are none. A read of the past also needs it where rights have changed,
-  /// and an imported snapshot where objects were created.
+  /// transaction has to be as if it ran when it commits, nor where there are none. A read of the past also needs it where rights may have changed.
   private func catalogTime(_ state: State, _ newest: CatalogSnapshot) -> HybridTime? {
     if state.schema.isChanged || !Rule.snapshotsKeepEmptiedTables.holds { return nil }
-    if let past = options.chosenTime, past < newest.revisions.rights.lastChange { return past }
-    if options.isImported, let imported = options.chosenTime, imported < newest.revisions.lastBirth { return imported }
+    if let past = options.chosenTime, newest.mayHaveOtherRights(at: past) { return past }
     let isFixed =
       options.isolation == .repeatableRead || options.isReadOnly && options.isolation > .readCommitted
     return (options.readTime ?? (isFixed ? state.snapshot.time : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }
@@ -136,6 +131,8 @@ extension GatewayTransaction {
   package func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
     try requireActive()
     try requireCurrentTypes(for: change)
+    // The view of an imported snapshot gives such a table its former parents, and a change that was made from it would store them.
+    if let moved = catalog.past?.tablesWithOtherParents.first { throw Self.tooNew(moved) }
     try await gateway.awaitUsers(before: change, by: self, deadline: deadline)
     try await TabletStatement.joinCatalog(self, deadline: deadline)
     let before = gateway.catalog
@@ -164,24 +161,12 @@ extension GatewayTransaction {
       }
       if case .aborted = status { throw .transactionLost }
     }
-    try requireCurrentRights()
     try await fenceOwn(in: after, deadline: deadline)
     if case .inheritIDs(let ids) = change.unwrapped { inheritWrites(ids) }
     if case .transferStorage(let transfers) = change.unwrapped {
       for transfer in transfers { inheritWrites([transfer.source: transfer.target]) }
     }
     return outcome.result
-  }
-
-  /// The catalog of an imported snapshot lacks later grants, and a change that was made from it would undo them.
-  private func requireCurrentRights() throws(SQLError) {
-    guard let snapshot = options.snapshot else { return }
-    let newest = gateway.catalog
-    for (object, pending) in newest.pending where pending.owner == id {
-      if let known = newest.tables[object], newest.revisions.rights.hasChanged(object, since: snapshot) {
-        throw Self.tooNew(known)
-      }
-    }
   }
 
   /// A bulk write has to know that the transaction has rows in a table, whatever id that had then.
@@ -474,20 +459,5 @@ extension Gateway {
     TabletDescriptor(
       id: .catalog, table: nil, lower: CatalogRecord.lower, upper: CatalogRecord.upper,
       replicas: services.catalogMembers.map { ReplicaDescriptor(node: $0, replica: UInt64($0.rawValue)) })
-  }
-}
-
-extension CatalogSnapshot {
-  /// A program that copies a database lists the tables of its snapshot, and then reads each. A new table stays where an older
-  /// object has come to need it.
-  fileprivate func without(tablesAmong new: Set<TableID>) -> CatalogSnapshot {
-    var hidden: Set<TableID> = []
-    for id in new where tables[id].map({ $0.isTable && $0.partition == nil }) == true {
-      let dependents = Dependents(of: [id], in: self)
-      let own = dependents.gone.flatMap { [$0] + (tables[$0]?.indexes.map(\.relation) ?? []) }
-      let users = dependents.foreignKeys.map(\.table.id) + dependents.policies.map(\.table.id)
-      if new.isSuperset(of: own + users) { hidden.formUnion(own) }
-    }
-    return hidden.isEmpty ? self : without(hidden)
   }
 }

@@ -124,7 +124,9 @@ package final class GatewayTransaction: Transaction {
   ) {
     guard options.isolation == .serializable, !options.isReadOnly else { return }
     let catalog = catalog
-    state.withLock { $0.reads.add(shares, of: relation, in: catalog) }
+    let isOwn = catalog.pending[relation.id]?.owner == id
+    let replaced = isOwn ? gateway.catalog.tables[relation.id] : nil
+    state.withLock { $0.reads.add(shares, of: relation, replacing: replaced, in: catalog) }
   }
 
   /// The transaction's name and epoch for reads of a tablet in which it has something.

@@ -46,12 +46,14 @@ package struct Policy: Sendable {
 extension Rights {
   /// Whether the policies of a table limit the role.
   package func isLimited(byPoliciesOf table: TableDescriptor) -> Bool {
+    if let past { return past.isLimited(byPoliciesOf: table) }
     guard table.traits.hasRowSecurity, !isSuperuser, !attributes.bypassesRowSecurity else { return false }
     return table.traits.forcesRowSecurity || !owns(table)
   }
 
   package func policies(of table: TableDescriptor, for command: Policy.Command) -> [Policy] {
-    table.traits.policies.filter { policy in
+    if let past { return past.now.policies(of: table, for: command) }
+    return table.traits.policies.filter { policy in
       (policy.command == .all || policy.command == command)
         && policy.roles.contains { $0 == .everyone || hasPrivileges(of: $0) }
     }

@@ -7,14 +7,36 @@ package struct Rights: Sendable {
   package let isSuperuser: Bool
   /// The role and those whose privileges it inherits, the nearest first. Empty for a superuser, which needs none.
   package let inherited: [RoleID]
+  /// Set for a reader of an earlier time. Its memberships, and its privileges to read, then have to hold at that time too.
+  package let past: PastRights?
   private let catalog: CatalogSnapshot
   private let database: String
 
   /// - Parameter database: the name of its record.
   package init(_ role: RoleID, in catalog: CatalogSnapshot, database: String) {
+    guard role != .superuser, let past = catalog.past else {
+      self.init(role, byDefinitionsOf: catalog, database)
+      return
+    }
+    let now = Rights(role, byDefinitionsOf: catalog, database)
+    let then = Rights(role, byDefinitionsOf: past.catalog, database)
+    self.init(PastRights(now: now, then: then, in: catalog, past))
+  }
+
+  private init(_ both: PastRights) {
+    role = both.now.role
+    catalog = both.now.catalog
+    database = both.now.database
+    past = both
+    isSuperuser = both.now.isSuperuser && both.then.isSuperuser
+    inherited = both.now.isSuperuser ? both.then.inherited : both.now.inherited.filter(both.then.hasPrivileges)
+  }
+
+  private init(_ role: RoleID, byDefinitionsOf catalog: CatalogSnapshot, _ database: String) {
     self.role = role
     self.catalog = catalog
     self.database = database
+    past = nil
     if role == .superuser {
       isSuperuser = true
       inherited = []
@@ -73,12 +95,14 @@ package struct Rights: Sendable {
   package func hasPrivileges(of other: RoleID) -> Bool { isSuperuser || inherited.contains(other) }
 
   package func isMember(of other: RoleID) -> Bool {
-    isSuperuser || Self.roles(of: role, in: catalog, database, by: .membership).contains(other)
+    if let past { return past.now.isMember(of: other) && past.then.isMember(of: other) }
+    return isSuperuser || Self.roles(of: role, in: catalog, database, by: .membership).contains(other)
   }
 
   /// Whether it may `SET ROLE` to another role, or give it an object.
   package func maySet(role other: RoleID) -> Bool {
-    isSuperuser || Self.roles(of: role, in: catalog, database, by: .setRole).contains(other)
+    if let past { return past.now.maySet(role: other) }
+    return isSuperuser || Self.roles(of: role, in: catalog, database, by: .setRole).contains(other)
   }
 
   package func isAdmin(of other: RoleID) -> Bool {
@@ -95,6 +119,7 @@ package struct Rights: Sendable {
   package func privileges(on object: TableDescriptor, column: UInt16? = nil) -> Privileges {
     let all = object.accessClass.nameable
     if isSuperuser { return all }
+    if let past { return past.privileges(on: object, column: column) }
     var held = applying(object.grants + (column.flatMap { object.access.columns[$0] } ?? []), \.privileges)
     let (reads, writes) = (inherited.contains(.readAllData), inherited.contains(.writeAllData))
     if object.isSchema {

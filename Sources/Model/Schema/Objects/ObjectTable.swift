@@ -10,6 +10,8 @@ package struct ObjectTable: Sendable {
   package private(set) var count = 0
   /// Set in a copy whose look-ups become `CatalogDependencies`.
   var log: LookupLog?
+  /// See `CatalogSnapshot.past`. It lies here, so that every catalog that is made from these objects has it.
+  package var past: PastCatalog?
 
   package init(_ objects: some Sequence<TableDescriptor>) {
     // In this order each id goes to the end of its lists.

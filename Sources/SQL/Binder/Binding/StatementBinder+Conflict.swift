@@ -65,7 +65,9 @@ extension StatementBinder {
   private mutating func arbiter(
     of syntax: OnConflictSyntax, _ table: TableDescriptor, _ scope: Scope
   ) throws(SQLError) -> ConflictArbiter {
-    let indexes = table.indexes.filter { ($0.isUnique || $0.isExclusion) && $0.state.isReadable }
+    let indexes = table.indexes.filter {
+      ($0.isUnique || $0.isExclusion) && context.catalog.isDefined($0, of: table.id)
+    }
     if let name = syntax.constraint {
       let held = writtenPartition.flatMap { object in
         context.catalog.parts(ofPartition: object).first { $0.part.name == name && $0.part.state != .missing }

@@ -31,7 +31,8 @@ extension ExpressionBinder {
 
   func routine(of call: OwnCall) -> RoutineCall {
     var routine = RoutineCall(call.id, call.function)
-    (routine.caller, routine.isOfPolicy) = (context.function, context.roles.isInPolicy)
+    routine.caller = context.function
+    routine.isOfPolicy = context.roles.isInPolicy && context.roles.policyTime != .then
     if call.function.columns.isEmpty, call.function.declaredResult == nil {
       routine.fields = context.shapes.fields(of: call.function.result)
     }

@@ -59,9 +59,14 @@ package struct LargeObjectStore {
 
   /// The object in the snapshot.
   package func object(_ id: UInt32) async throws(SQLError) -> LargeObject {
+    guard let object = try await objectIfPresent(id) else { throw Self.missing(id) }
+    return object
+  }
+
+  package func objectIfPresent(_ id: UInt32) async throws(SQLError) -> LargeObject? {
     guard let objects = try LargeObjectTable.objects.stored(in: data.catalog),
       let row = try await rows(at: [[.oid(id)]], of: objects).first
-    else { throw Self.missing(id) }
+    else { return nil }
     return try LargeObject(row)
   }
 

@@ -46,8 +46,8 @@ struct PlanCompiler {
     case .routine(let call, let arguments):
       return Self.awaiting { executor, _ throws(SQLError) in try await executor.rows(of: call, arguments) }
     case .systemView(let view, let filter):
-      return Self.awaiting { executor, demand in
-        ListedRows(await executor.rows(of: view, where: filter, as: node, demand))
+      return Self.awaiting { executor, demand throws(SQLError) in
+        ListedRows(try await executor.rows(of: view, where: filter, as: node, demand))
       }
     case .common(let table, _):
       let open = Self.awaiting { executor, demand throws(SQLError) in try await executor.open(table, demand) }

@@ -41,8 +41,6 @@ extension SQLSession {
   private func copyOut(
     _ copy: CopySyntax, _ options: CopyOptions, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> Int {
-    // Names mean what they meant at that time.
-    if readTime != nil { try beginData() }
     let context = bindingContext()
     let (plan, slots) = try await queryLoop.compute(unless: !execution.statement.isLong) { () throws(SQLError) in
       try Self.outputPlan(copy, in: context)

@@ -13,6 +13,7 @@ struct LargeObjectCall {
   private typealias Descriptor = OpenLargeObjects.Descriptor
 
   private let data: any Transaction
+  private let dataPlane: any DataPlane
   private let opened: OpenLargeObjects
   private let rights: Rights
   private let deadline: Deadline?
@@ -45,7 +46,9 @@ struct LargeObjectCall {
       let tablespace = session.facts.databaseObject(in: session.catalog).tablespace
       try await LargeObjectTable.objects.create(in: tablespace, session.dataPlane)
     }
+    if session.readTime != nil { try session.beginReadOfPast() }
     let call = try LargeObjectCall(as: rights, from: caller, in: session)
+    try session.requireAccessToPast(as: rights.role)
     // A later statement that runs again must not begin the transaction anew.
     session.transaction?.noteStatement()
     try await call.data.fixSnapshot()
@@ -64,7 +67,9 @@ struct LargeObjectCall {
     data = try session.beginData()
     opened = session.transaction?.largeObjects ?? OpenLargeObjects()
     session.transaction?.largeObjects = opened
-    self.rights = rights
+    // The caller may have looked at the catalog before the transaction had its time.
+    self.rights = session.facts.rights(of: rights.role, in: data.catalog)
+    dataPlane = session.dataPlane
     self.caller = caller
     deadline = session.statementDeadline()
     memory = MemoryShare(of: session.limits.execution.memory)
@@ -87,20 +92,20 @@ struct LargeObjectCall {
     switch function {
     case .create, .createAny, .fromBytes:
       let object = try await store.create(
-        function == .createAny ? 0 : id, owner: rights.role, numberedBy: session.dataPlane)
+        function == .createAny ? 0 : id, owner: rights.role, numberedBy: dataPlane)
       try await store.write(bytes, at: 0, to: object)
       return .oid(object.id)
     case .get:
       let isPart = arguments.count > 1
       if isPart, integer(2) < 0 { throw SQLError(.invalidParameterValue, "requested length cannot be negative") }
       let (object, mark) = try await ofStatement(id)
-      try object.require(.select, of: rights)
+      try await require(.select, on: object)
       let offset = isPart ? try Self.checked(target: integer(1)) : 0
       return .bytes(
         try await read(isPart ? integer(2) : object.size, at: offset, of: object, from: past(through: mark)))
     case .put:
       let object = try await store.lock(id)
-      try object.require([.select, .update], of: rights)
+      try await require([.select, .update], on: object)
       try Self.requireRoom(for: bytes, at: try Self.checked(target: integer(1)))
       try await store.write(bytes, at: integer(1), to: object)
       return .text("")
@@ -142,6 +147,24 @@ struct LargeObjectCall {
     }
   }
 
+  /// The grants of an object are in its row. So a reader of the past has those of that time, and has to ask for today's.
+  private func require(_ wanted: Privileges, on object: LargeObject) async throws(SQLError) {
+    try object.require(wanted, of: rights.past?.then ?? rights)
+    let now = rights.past?.now ?? rights
+    guard data.options.chosenTime != nil, !now.isSuperuser else { return }
+    let present = dataPlane.begin(TransactionOptions(isReadOnly: true, processID: data.options.processID))
+    let found: LargeObject?
+    do throws(SQLError) {
+      found = try await LargeObjectStore(present, deadline: deadline).objectIfPresent(object.id)
+    } catch {
+      await present.rollback()
+      throw error
+    }
+    await present.rollback()
+    // The last grants of an object go with it.
+    try (found ?? LargeObject(id: object.id, owner: object.access.owner)).require(wanted, of: now)
+  }
+
   // MARK: Reading
 
   /// The object in a new snapshot, which later reads share.
@@ -169,11 +192,11 @@ struct LargeObjectCall {
     }
     let writes = mode & Self.writeMode != 0
     if writes {
-      try await newest(id).require([.select, .update], of: rights)
+      try await require([.select, .update], on: try await newest(id))
       return try opened.add(Descriptor(id: id, snapshot: nil, depth: depth))
     }
     let (object, mark) = try await ofStatement(id)
-    try object.require(.select, of: rights)
+    try await require(.select, on: object)
     let snapshot = OpenLargeObjects.Snapshot(
       of: object, resume: data.suspendStatement(), mark: mark, history: data.holdSnapshot())
     return try opened.add(Descriptor(id: id, snapshot: snapshot, depth: depth))

@@ -1,5 +1,6 @@
 import Executor
 import Expressions
+import Keys
 import Plan
 import Runtime
 import Schema
@@ -137,6 +138,8 @@ final class RoutineFrame {
   var snapshot = Snapshot.forEachStatement
   /// The catalog at the time of a snapshot that its statements share.
   var catalogOfSnapshot: CatalogSnapshot?
+  /// The indexes of its running statement's tables that lack entries in that snapshot.
+  var newerIndexes: [TableID] = []
   var isOfPolicy = false
   var mayEndTransaction = false
 

@@ -172,19 +172,6 @@ extension SQLSession {
     return site
   }
 
-  /// A function that shares a snapshot takes a newer one for a table whose definition has changed since. A new index or a
-  /// rewritten table has no rows in the older one.
-  func renewSnapshot(of frame: RoutineFrame, for execution: Execution) {
-    let catalog = catalog
-    guard let then = frame.catalogOfSnapshot, then !== catalog, let data = transaction?.data,
-      execution.bound.tables
-        .contains(where: { then.tables[$0.id]?.version != $0.version })
-    else { return }
-    if frame.snapshot == .ofCaller { frame.entry?.resumeCaller = data.suspendStatement() }
-    (frame.snapshot, frame.beginning, frame.catalogOfSnapshot) = (.own, nil, catalog)
-    data.beginStatement()
-  }
-
   /// `COMMIT` and `ROLLBACK` in a procedure.
   func endTransactionOfRoutine(commits: Bool, chains: Bool) async throws(SQLError) {
     for portal in routines.loopPortals where portal.hold == .none { portal.hold = .wanted }

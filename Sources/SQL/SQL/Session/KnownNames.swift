@@ -16,6 +16,7 @@ final class KnownNames {
     var temporarySchema: String?
   }
 
+  let snapshot = SessionSnapshot()
   private let facts: SessionFacts
   private let dataPlane: any DataPlane
   /// All are of one catalog. The newest come last.

@@ -10,6 +10,9 @@ import Values
 
 /// Finds or makes the plan of a bound statement for the values of one execution.
 extension SQLSession {
+  /// Whether the statement reads at a snapshot that is older than an index. Its plan is then neither taken from the cache nor kept.
+  private var avoidsIndexes: Bool { routines.frames.last?.newerIndexes.isEmpty == false }
+
   private func planningContext(of statement: CachedStatement) -> PlanningContext {
     let readsPast =
       readTime != nil || settings.stalenessMilliseconds > 0
@@ -17,6 +20,9 @@ extension SQLSession {
     var context = PlanningContext(
       catalog: transaction?.statistics?.applied(to: catalog) ?? catalog, settings: settings.planning,
       optimizes: settings.optimizes, readsPast: readsPast)
+    if avoidsIndexes, let frame = routines.frames.last {
+      context.catalog = context.catalog.avoiding(frame.newerIndexes)
+    }
     context.node = ProcessID.node(of: facts.processID)
     context.isOfCursor = statement.reader == .cursor
     return context
@@ -31,7 +37,7 @@ extension SQLSession {
     let (made, planned) = try await queryLoop.compute { [context = planningContext(of: statement), clock] in
       Self.plan(bound, evaluation, in: context, clock)
     }
-    statement.keep(planned, for: made, of: bound)
+    if !avoidsIndexes { statement.keep(planned, for: made, of: bound) }
     return planned
   }
 
@@ -41,10 +47,10 @@ extension SQLSession {
   {
     let context = planningContext(of: statement)
     statement.forgetPlans(unlessOf: transaction?.statistics)
-    if let known = statement.planned(bound, evaluation, in: context) { return known }
+    if !avoidsIndexes, let known = statement.planned(bound, evaluation, in: context) { return known }
     guard bound.isQuickToPlan, evaluation.hasSmallParameters else { return nil }
     let (made, planned) = Self.plan(bound, evaluation, in: context, clock)
-    statement.keep(planned, for: made, of: bound)
+    if !avoidsIndexes { statement.keep(planned, for: made, of: bound) }
     return planned
   }
 

@@ -23,7 +23,7 @@ extension SQLSession {
   func format(in catalog: CatalogSnapshot) -> KnownNames.Format {
     knownNames.format(in: catalog, changeCount: settings.changeCount, temporarySchema: temporarySchema) {
       var format = settings.format
-      format.names = ObjectNames(SessionNames(names, settings: settings))
+      format.names = ObjectNames(SessionNames(names, settings: settings, at: knownNames.snapshot))
       return format
     }
   }
@@ -93,12 +93,12 @@ extension SQLSession {
     routines.doubtEnvironment()
     beginImplicitTransaction()
     try takeReadTime(of: statement)
-    // Names mean what they meant then, so that a table can be read that was dropped since.
-    if readTime != nil, case .select = statement.statement.syntax { try beginData() }
+    if readTime != nil { try beginReadOfPast(for: statement.statement.syntax) }
     let catalog = catalog
     if !catalog.tablespaces.isEmpty { SessionStatistics.complete(in: self) }
     let plan = if let long { long } else { try plan(of: statement, at: catalog.version) }
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
+    if catalog.past != nil, plan.readsCatalog { try requireAccessToPast(as: settings.role) }
     if plan.rowAccess != .none {
       try requireLockedNames()
       if transaction?.phase == .block { lockTables(readBy: statement) }
@@ -111,7 +111,7 @@ extension SQLSession {
     let executor = sharingExecutor(parameters: parameters, in: catalog)
     let execution = Execution(bound: plan, statement: statement, executor: executor)
     if let frame = routines.frames.last {
-      renewSnapshot(of: frame, for: execution)
+      try adaptToSnapshot(of: frame, execution)
       execution.leaderExecutor.beginning = frame.beginning
     }
     if plan.runsRoutines, execution.leaderExecutor.beginning == nil {

@@ -1,7 +1,7 @@
-import Binder
 import Keys
 import Plan
 import Schema
+import SessionState
 
 /// Queries that may miss what is newest, so that the nearest replica can answer them (`apus.read_staleness`).
 extension SQLSession {
@@ -14,7 +14,8 @@ extension SQLSession {
     let milliseconds = settings.stalenessMilliseconds
     if milliseconds == 0 { return nil }
     let query = query()
-    if query?.callsRoutineInPolicy == true { return nil }
+    // The plan was made before the transaction had a time, so its policies would judge by the present alone.
+    if query?.hasReadingPolicy ?? dataPlane.catalog.hasReadingPolicies { return nil }
     let now = clock.wallMicroseconds()
     let oldest = HybridTime(microseconds: now - min(now, UInt64(milliseconds) * 1000))
     return lastDefinition(after: oldest, for: isAlone ? query : nil) ?? oldest
@@ -27,15 +28,18 @@ extension SQLSession {
     let catalog = dataPlane.catalog
     guard catalog.revisions.latest > time else { return nil }
     let read = query.map { Set($0.tables.map(\.id)) }
+    let database = databasePlane.flatMap { dataPlane.cluster.catalog.schema(named: $0.database.prefix)?.id }
     var last: HybridTime?
     for (id, revision) in catalog.revisions.objects where revision.time > last ?? time {
-      guard let object = catalog.tables[id], !object.isTemporary || object.schema == temporarySchema else { continue }
+      if id == database { last = revision.time }
+      guard let object = catalog.tables[id], !object.isOfSession || object.schema == temporarySchema else { continue }
       let hasRows = object.isStored || object.partition != nil
-      // A plan does not say which views, functions and roles it has come from.
+      // A plan does not say which views, functions, schemas and roles it has come from.
       let isUsed =
         hasRows
         ? read?.contains(object.indexedTable ?? object.partition?.table ?? id) ?? true
-        : object.view != nil || object.function != nil || object.role != nil
+        : object.view != nil || object.function != nil || object.isShared
+          || object.isSchema && !object.isOfOtherDatabase
       if isUsed { last = revision.time }
     }
     return last
@@ -43,8 +47,10 @@ extension SQLSession {
 }
 
 extension SelectPlan {
-  /// Such a function has to read the present.
-  fileprivate var callsRoutineInPolicy: Bool {
-    containsQuery { $0.subqueries.contains { $0.routineCall?.isOfPolicy == true } }
+  /// Whether one of its policies reads a table, or calls a function that may do so.
+  fileprivate var hasReadingPolicy: Bool {
+    containsQuery { query in
+      query.subqueries.contains { $0.routineCall?.isOfPolicy == true || $0.isOfPolicy && !$0.query.tables.isEmpty }
+    }
   }
 }

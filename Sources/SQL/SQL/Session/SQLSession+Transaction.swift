@@ -195,7 +195,7 @@ extension SQLSession {
   ) throws(SQLError) -> (any Transaction)? {
     let situation = situation
     let joins = Routing.joinsTransaction(access, in: situation)
-    if let data = transaction?.data { return joins || data.changesSchema ? data : nil }
+    if let data = transaction?.data { return joins || situation.readsPast || data.changesSchema ? data : nil }
     guard joins else { return nil }
     let staleTime = staleTime(writes: writes, query: query)
     if staleTime == nil, Routing.standsForTransaction(access, writes: writes, in: situation) { return nil }
@@ -214,6 +214,8 @@ extension SQLSession {
       options.isReadOnly = true
     }
     let data = dataPlane.begin(options)
+    // A weak reference costs an allocation, which only a transaction with one snapshot needs.
+    if options.isolation > .readCommitted || options.readTime != nil { knownNames.snapshot.follow(data) }
     transaction?.begin(data, isStale: staleTime != nil)
     return data
   }
@@ -254,7 +256,6 @@ extension SQLSession {
     options.isHomeRegionOnly = settings.isHomeRegionOnly
     if let snapshot = transaction?.importedSnapshot {
       if staysReadOnly { options.readTime = snapshot } else { options.snapshot = snapshot }
-      options.isImported = true
     } else if let readTime, transaction?.wantsNewest != true {
       options.readTime = try SystemTime.parse(
         readTime, now: transaction?.startTime ?? statementTime, settings: settings.format)

@@ -78,6 +78,8 @@ final class MemoryTransaction: Transaction {
 
   var catalog: CatalogSnapshot { plane.catalog }
   var changesSchema: Bool { state.withLock { $0.before != nil } }
+  var knownSnapshotCatalog: CatalogSnapshot? { nil }
+  func snapshotCatalog() -> CatalogSnapshot? { nil }
 
   var hasSnapshot: Bool { options.isolation > .readCommitted }
 

@@ -10,6 +10,8 @@ struct OwnSchema: Sendable {
   private(set) var unsettledChange: UInt32 = 0
   /// The catalog as it has seen it last; nil, or of an older version, until somebody asks.
   private(set) var view: CatalogSnapshot?
+  /// The definitions at the time of its snapshot, once it has asked for them.
+  private(set) var snapshotCatalog: CatalogSnapshot?
   /// The tables that it changes, and whose tablets know.
   private(set) var fenced: Set<TableID> = []
   /// Those of which its snapshot has all rows: it changed them before, or no other transaction has written to them since.
@@ -61,6 +63,13 @@ struct OwnSchema: Sendable {
   }
 
   mutating func keep(_ view: CatalogSnapshot) { self.view = view }
+
+  /// - Returns: the first one that it was given.
+  mutating func keep(snapshotCatalog given: CatalogSnapshot) -> CatalogSnapshot {
+    let first = snapshotCatalog ?? given
+    snapshotCatalog = first
+    return first
+  }
 
   /// - Returns: false where the transaction has used another table under this one's name.
   mutating func noteName(of table: TableDescriptor) -> Bool {

@@ -8,12 +8,14 @@ struct SerializableReads: Sendable {
   /// The partitions that relations had when it first read them.
   private(set) var partitions: [TableID: Set<StorageID>] = [:]
 
+  /// - Parameter replaced: the relation as other transactions see it, where this one has changed it. Until the commit, the catalog has
+  ///   the partitions that this transaction has dropped or emptied.
   mutating func add(
     _ shares: [(tablet: TabletDescriptor, selection: KeySelection)], of relation: TableDescriptor,
-    in catalog: CatalogSnapshot
+    replacing replaced: TableDescriptor? = nil, in catalog: CatalogSnapshot
   ) {
     if catalog.isPartitioned(relation), partitions[relation.id] == nil {
-      partitions[relation.id] = Set(relation.storages)
+      partitions[relation.id] = Set(relation.storages + (replaced?.storages ?? []))
     }
     let parts = catalog.parts(of: relation)
     for (tablet, selection) in shares {

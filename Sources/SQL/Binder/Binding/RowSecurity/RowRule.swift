@@ -13,6 +13,14 @@ struct StoredCondition {
   var context: BindingContext
 }
 
+/// A reader of the past gets the rows that pass two sets of policies.
+enum PolicyTime {
+  /// Today's policies, whose subqueries read today's rows.
+  case now
+  /// Those of the time of the read, whose subqueries read the rows of that time.
+  case then
+}
+
 /// What a row has to meet: one of these conditions. Without any, no row does.
 struct RowRule {
   static var noRows: RowRule { RowRule(choices: []) }
@@ -35,9 +43,12 @@ extension [RowRule] {
 }
 
 extension BindingContext {
+  /// False rules out that any policy applies, without a look at a role.
+  func mayHavePolicies(_ table: TableDescriptor) -> Bool { table.traits.hasRowSecurity || catalog.past != nil }
+
   /// Whether the policies of a table apply here.
   package func isLimited(byPoliciesOf table: TableDescriptor) -> Bool {
-    guard table.traits.hasRowSecurity, !isForDefinition, readerRights.isLimited(byPoliciesOf: table) else {
+    guard mayHavePolicies(table), !isForDefinition, readerRights.isLimited(byPoliciesOf: table) else {
       return false
     }
     if table.id == facts.expiringTable, readerRights.owns(table) { return false }
@@ -54,11 +65,31 @@ extension BindingContext {
   func rules(of table: TableDescriptor, for command: Policy.Command, areNew: Bool = false) throws(SQLError) -> [RowRule]
   {
     guard isLimited(byPoliciesOf: table) else { return [] }
+    let rights = readerRights
+    guard let both = rights.past else {
+      return try rules(by: rights.policies(of: table, for: command), of: table, areNew: areNew, at: nil)
+    }
+    // A subscriber's changes are tested by one query for each time.
+    let time = roles.policyTime ?? (facts.testsGivenRows ? .then : nil)
+    var found: [RowRule] = []
+    if time != .then, both.now.isLimited(byPoliciesOf: table) {
+      found += try rules(by: both.now.policies(of: table, for: command), of: table, areNew: areNew, at: .now)
+    }
+    if time != .now, command == .select, let policies = try both.formerPolicies(of: table) {
+      found += try rules(by: policies, of: table, areNew: false, at: .then)
+    }
+    return found
+  }
+
+  private func rules(by policies: [Policy], of table: TableDescriptor, areNew: Bool, at time: PolicyTime?)
+    throws(SQLError) -> [RowRule]
+  {
     var rules = [RowRule(choices: [])]
-    for policy in readerRights.policies(of: table, for: command) {
+    for policy in policies {
       guard let stored = areNew ? policy.check ?? policy.using : policy.using else { continue }
-      let condition = try self.condition(stored, of: table)
-      let own = stored.sql == policy.using?.sql ? [policy.name] : []
+      var condition = try self.condition(stored, of: table)
+      condition.context.roles.policyTime = time
+      let own = stored.sql == policy.using?.sql && time != .then ? [policy.name] : []
       if policy.isPermissive {
         rules[0].choices.append(condition)
         rules[0].policies += own
@@ -116,7 +147,9 @@ extension StatementBinder {
       throw error
     }
     absorb(binder)
-    for number in (subqueries ?? []).indices.dropFirst(first) { subqueries?[number].isOfPolicy = true }
+    for number in (subqueries ?? []).indices.dropFirst(first) {
+      subqueries?[number].isOfPolicy = condition.context.roles.policyTime != .then
+    }
     // With `(SELECT auth.uid())` as a plain value, the condition merges into the query, which keeps its order and limit.
     let values = (subqueries ?? []).dropFirst(first).map(\.plainValue)
     guard !values.isEmpty, values.allSatisfy({ $0 != nil }) else { return bound }
@@ -157,7 +190,7 @@ extension StatementBinder {
   {
     if isTarget { return try writtenRows(source, of: table) }
     if context.namesNoRows(relation) { return try hiding(source, of: table, by: [.noRows]) }
-    guard table.traits.hasRowSecurity else { return source }
+    guard context.mayHavePolicies(table) else { return source }
     let locked = lockedEntries.contains(relation.alias ?? table.name) ? try context.rules(of: table, for: .update) : []
     if table.partition != nil, !locked.isEmpty {
       throw .unsupported(

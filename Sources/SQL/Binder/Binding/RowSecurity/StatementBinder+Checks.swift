@@ -81,7 +81,7 @@ extension StatementBinder {
     -> [RowRule]
   {
     let table = secured(given)
-    guard table.traits.hasRowSecurity else { return [] }
+    guard context.mayHavePolicies(table) else { return [] }
     var rules = try contextOfTable.rules(of: table, for: command, areNew: areNew)
     if written.readsRows, command != .select {
       let ofReads = try contextOfTable.rules(of: table, for: .select)
