@@ -88,7 +88,8 @@ package actor CronScheduler: Duty {
       let (jobs, history) = try await JobTables.open(in: database.name, number: 0, upkeep) {
         [upkeep] tables throws(SQLError) -> ([Job], [Int: Int]?) in
         if !database.isOff, database.isLed {
-          try await tables.tidy(database.name, lastOff: database.lastOff, now: upkeep.now)
+          let isAlone = upkeep.catalog.tables.objects(.cron).allSatisfy { $0.id == home }
+          try await tables.tidy(database.name, isAlone: isAlone, lastOff: database.lastOff, now: upkeep.now)
         }
         let history = database.isLed && database.lastRuns == nil ? try? await tables.lastRuns() : nil
         return (try await tables.jobs(), history)

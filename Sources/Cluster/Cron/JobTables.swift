@@ -22,7 +22,8 @@ struct Job: Sendable {
   var next: Int?
 
   fileprivate static let query = """
-    SELECT jobid, coalesce(jobname, jobid::text), schedule, command, database, username, active, runid, pid::int8, failures, error, due
+    SELECT jobid, coalesce(jobname, jobid::text), schedule, command, database, username, active AND home <> '', runid, pid::int8,
+      failures, error, due
     FROM cron.job JOIN cron.job_progress USING (jobid)
     """
 
@@ -86,18 +87,23 @@ struct JobTables: Sendable {
   }
 
   /// Gives each job its progress, and keeps the jobs of a copied database away from the original.
-  /// - Parameter lastOff: due times up to this one are skipped.
-  func tidy(_ database: String, lastOff: Int, now: Int) async throws(SQLError) {
+  /// - Parameters:
+  ///   - isAlone: whether no other database has jobs, so that a loaded dump can be the copy of none.
+  ///   - lastOff: due times up to this one are skipped.
+  func tidy(_ database: String, isAlone: Bool, lastOff: Int, now: Int) async throws(SQLError) {
     let ownNames = Upkeep.ownNames.map(SQLText.literal).joined(separator: ", ")
     let here = database == DatabaseDescriptor.ownName ? ownNames : SQLText.literal(database)
     let isLocal = "(database IN (home, \(here)) OR database IN (\(ownNames)) AND home IN (\(ownNames)))"
     try await session.run(
       """
-      INSERT INTO cron.job_progress (jobid) SELECT jobid FROM cron.job EXCEPT SELECT jobid FROM cron.job_progress ON CONFLICT DO NOTHING;
+      INSERT INTO cron.job_progress (jobid, home)
+      SELECT jobid, '' FROM cron.job WHERE jobid NOT IN (SELECT jobid FROM cron.job_progress) ON CONFLICT DO NOTHING;
       DELETE FROM cron.job_progress WHERE runid IS NULL AND jobid NOT IN (SELECT jobid FROM cron.job);
+      WITH loaded AS (UPDATE cron.job_progress SET home = current_database() WHERE home = '' RETURNING jobid)
+      UPDATE cron.job SET active = false WHERE jobid IN (SELECT jobid FROM loaded) AND NOT \(isAlone) AND database NOT IN (\(here));
       UPDATE cron.job j SET database = CASE WHEN \(isLocal) THEN current_database() ELSE database END, active = active AND \(isLocal)
-      FROM cron.job_progress p WHERE p.jobid = j.jobid AND home NOT IN (\(here));
-      UPDATE cron.job_progress SET home = current_database(), due = greatest(due, \(now)), pid = NULL WHERE home NOT IN (\(here));
+      FROM cron.job_progress p WHERE p.jobid = j.jobid AND home NOT IN ('', \(here));
+      UPDATE cron.job_progress SET home = current_database(), due = greatest(due, \(now)), pid = NULL WHERE home NOT IN ('', \(here));
       UPDATE cron.job_progress SET due = \(lastOff) WHERE due < \(lastOff)
       """)
   }

@@ -40,7 +40,8 @@ enum CronScript {
     CREATE FUNCTION cron.job_cache_invalidate() RETURNS trigger \(definer) AS $$ BEGIN
       IF TG_RELID <> 'cron.job'::regclass THEN RAISE 'must be called as trigger of cron.job'; END IF;
       IF TG_OP <> 'DELETE' AND (NEW.jobid, NEW.schedule, NEW.active) IS DISTINCT FROM (OLD.jobid, OLD.schedule, OLD.active) THEN
-        INSERT INTO cron.job_progress AS p (jobid) VALUES (NEW.jobid)
+        INSERT INTO cron.job_progress AS p (jobid, home)
+        VALUES (NEW.jobid, CASE WHEN NEW.database = current_database() THEN NEW.database ELSE '' END)
         ON CONFLICT (jobid) DO UPDATE SET due = greatest(p.due, excluded.due), failures = 0, error = NULL;
       END IF;
       NOTIFY \(CronObjects.channel);
@@ -74,6 +75,7 @@ enum CronScript {
       ON CONFLICT ON CONSTRAINT jobname_username_uniq
       DO UPDATE SET schedule = excluded.schedule, command = excluded.command, database = excluded.database
       RETURNING jobid INTO id;
+      UPDATE cron.job_progress SET home = current_database() WHERE jobid = id AND home = '';
       RETURN id;
     END $$;
 

@@ -155,6 +155,27 @@ extension ClusterTests {
       }
     }
 
+    @Test("a dump that is loaded beside its original runs none there")
+    func loadedDump() throws {
+      try JobDatabase.with { apus in
+        try apus.run("CREATE DATABASE jobs_copy")
+        try apus.run(
+          """
+          CREATE EXTENSION pg_cron;
+          SELECT cron.schedule('own', '0 0 30 2 *', ''), cron.schedule_in_database('other', '0 0 30 2 *', '', 'apus')
+          """)
+        let server = "-h 127.0.0.1 -p \(apus.session.target.port) -U apus"
+        let load = "pg_dump \(server) jobs | psql -v ON_ERROR_STOP=1 \(server) jobs_copy"
+        let output = try Program.run("/bin/sh", ["-c", load])
+        #expect(output.status == 0, "\(output.text)")
+        let copy = try apus.connect(to: "jobs_copy")
+        try copy.run("SELECT cron.schedule_in_database('meant', '0 0 30 2 *', '', 'jobs')")
+        try copy.wait(for: "SELECT count(*) FROM cron.job_progress WHERE home = 'jobs_copy'", "3")
+        #expect(copy.answer("SELECT jobname FROM cron.job WHERE active") == "meant")
+        #expect(apus.answer("SELECT count(*) FROM cron.job WHERE active") == "2")
+      }
+    }
+
     @Test("a copy has them off, and then keeps to itself", arguments: ["branch", "restore", "dump"])
     func copies(way: String) throws {
       try JobDatabase.with { apus in
