@@ -58,6 +58,7 @@ struct StartCommand: AsyncParsableCommand {
     }
     let (log, level) = (NodeLog(format: configuration.logFormat), configuration.logLevel)
     LoggingSystem.bootstrap { _ in log.handler(level: level) }
+    PrivateFiles.restrictNew()
     FileDescriptors.raiseLimit()
     ShapeHelper.enable(memoryBytesMax: configuration.memoryBytesMax)
     Thread.detachNewThread { HugePage.keepCollapsing() }
@@ -73,6 +74,7 @@ struct StartCommand: AsyncParsableCommand {
     }
     do {
       var logger = Logger(label: "apus")
+      try PrivateFiles.restrict(dataDirectory: directory)
       // Before the node joins a cluster, which would then wait for it.
       let keys = try configuration.directoryKeys(for: directory)
       if let weakness = keys?.source?.weakness(for: directory) { logger.warning("\(weakness)") }
