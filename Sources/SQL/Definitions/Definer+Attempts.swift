@@ -33,7 +33,7 @@ extension Definer {
         let authorized: Authorized<StatementSyntax>
         do throws(SQLError) { authorized = try authorize(syntax) } catch { throw error.located(in: sourceText) }
         try await awaitOwner(of: syntax)
-        return try await attempt(authorized.value)
+        return try await attempt(authorized)
       } catch {
         guard error.isStaleChange, basis.version != nil else { throw error }
       }

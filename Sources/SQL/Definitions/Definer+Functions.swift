@@ -171,10 +171,10 @@ extension Definer {
     _ names: [FunctionNameSyntax], ifExists: Bool, cascade: Bool
   ) async throws(SQLError) {
     try session.requireWritable("DROP FUNCTION")
-    var ids: [TableID] = []
+    var dropped: [Authorized<TableID>] = []
     for name in names {
       do throws(SQLError) {
-        if let found = try function(name), !ids.contains(found.id) { ids.append(found.id) }
+        if let found = try function(name) { dropped.append(try authorize(dropping: found)) }
       } catch {
         guard ifExists, error.state == .undefinedFunction || error.state == .undefinedObject else { throw error }
         if error.state == .undefinedObject {
@@ -188,7 +188,7 @@ extension Definer {
         try await skip("\(name.kind.rawValue) \(name.name.name)(\(types.joined(separator: ", "))) does not exist")
       }
     }
-    if !ids.isEmpty { try await drop(ids, cascade: cascade, by: "DROP FUNCTION") }
+    try await drop(dropped, cascade: cascade, by: "DROP FUNCTION")
   }
 }
 

@@ -95,9 +95,10 @@ extension Definer {
   ) async throws(SQLError) {
     let command = "DROP \(type.rawValue.uppercased())"
     try session.requireWritable(command)
-    var ids: [TableID] = []
+    var dropped: [Authorized<TableID>] = []
     for relation in relations {
       guard let found = try await object(relation, type, ifExists: ifExists) else { continue }
+      dropped.append(try authorize(dropping: found))
       if let owner = found.sequenceOwner, owner.isIdentity, let table = catalog.tables[owner.table],
         let column = table.column(id: owner.column)
       {
@@ -106,9 +107,8 @@ extension Definer {
           "2BP01", "cannot drop sequence \(found.name) because \(shown) requires it",
           hint: "You can drop \(shown) instead.")
       }
-      if !ids.contains(found.id) { ids.append(found.id) }
     }
-    if !ids.isEmpty { try await drop(ids, cascade: cascade, by: command) }
+    try await drop(dropped, cascade: cascade, by: command)
   }
 
   /// Says what goes with the objects, as PostgreSQL does.

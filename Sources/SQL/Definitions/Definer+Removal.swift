@@ -13,48 +13,48 @@ extension Definer {
   /// Empties tables, which get new storage, and partitions, which get new numbers.
   func truncate(_ relations: [RelationSyntax], cascade: Bool, restartsIdentity: Bool) async throws(SQLError) {
     try session.requireWritable("TRUNCATE TABLE")
-    var (tables, partitions): ([TableID], [TableDescriptor]) = ([], [])
+    var reached: [Authorized<Truncated>] = []
     for relation in relations {
       let object: TableDescriptor
       do throws(SQLError) { object = try truncated(relation) } catch { throw error.located(in: sourceText) }
-      if object.partition != nil {
-        partitions += catalog.leaves(of: object)
-      } else {
-        let family = [object] + bindingContext().descendants(of: object, named: relation)
-        tables += family.map(\.id).filter { !tables.contains($0) }
+      reached.add(try authorize(truncating: object, as: .named, restartsIdentity: restartsIdentity))
+      let below =
+        object.partition == nil ? bindingContext().descendants(of: object, named: relation) : catalog.leaves(of: object)
+      for child in below {
+        reached.add(try authorize(truncating: child, as: .child, restartsIdentity: restartsIdentity))
       }
     }
     let mayFire = !catalog.tables.ids(.hasTruncateTrigger).isEmpty
     let mayReachPartitions =
-      !partitions.isEmpty || cascade && catalog.tables.objects(.partitioned).contains(where: \.hasScopedKeys)
+      !reached.partitions.isEmpty || cascade && catalog.tables.objects(.partitioned).contains(where: \.hasScopedKeys)
     let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && !mayReachPartitions && !mayFire)
-    var unvisited = (tables + partitions.map(\.id))[...]
+    var unvisited = reached.ids[...]
     while let id = unvisited.popFirst() {
       // The lock keeps other transactions from adding a foreign key or a row.
       if let table = try changes.table(id).partition?.table { try await changes.lock(table) }
       let object = try changes.table(id)
       while let user = changes.catalog.holdersOfKeys(
-        toRowsOf: object, besides: Set(tables + partitions.map(\.id)), countsAll: cascade
+        toRowsOf: object, besides: Set(reached.ids), countsAll: cascade
       ).first {
         guard cascade else { throw .cannotTruncate(object.name, referencedBy: user.name) }
         try await notice(SQLError(SQLState(code: "00000"), "truncate cascades to table \"\(user.name)\""), .notice)
-        if user.partition == nil { tables.append(user.id) } else { partitions.append(user) }
+        reached.add(try authorize(truncating: user, as: .foreignKey, restartsIdentity: restartsIdentity))
         unvisited.append(user.id)
       }
     }
     let catalog = changes.catalog
-    let divided = Set(partitions.compactMap(\.partition?.table)).sorted()
+    let all = reached
+    let tables = all.tables
+    let divided = Set(all.partitions.compactMap(\.partition?.table)).sorted()
     try await requireNoPendingChecks(of: tables + divided, for: "TRUNCATE", changes)
     try await session.writing(executor).truncate(tables.compactMap { catalog.tables[$0] }) { () throws(SQLError) in
-      try await empty(tables, partitions, restartsIdentity: restartsIdentity, changes)
+      try await empty(all, changes)
     }
   }
 
-  private func empty(
-    _ tables: [TableID], _ partitions: [TableDescriptor], restartsIdentity: Bool, _ changes: SchemaChanges
-  )
-    async throws(SQLError)
-  {
+  private func empty(_ reached: [Authorized<Truncated>], _ changes: SchemaChanges) async throws(SQLError) {
+    let tables = reached.tables
+    let partitions = reached.partitions
     let catalog = changes.catalog
     var emptied = tables
     for object in Set(partitions.map(\.id)).sorted().compactMap({ catalog.tables[$0] }) {
@@ -67,8 +67,7 @@ extension Definer {
       try await requireNoNewerRows(in: object, changes)
     }
     if !emptied.isEmpty { try await changes.change(.truncate(emptied)) }
-    for sequence in restartsIdentity && Rule.restartsIdentity.holds ? tables.flatMap({ catalog.sequences(of: $0) }) : []
-    {
+    for sequence in reached.flatMap(\.value.sequences) where Rule.restartsIdentity.holds {
       try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
     }
   }
@@ -91,7 +90,10 @@ extension Definer {
   // MARK: - DROP
 
   /// Drops objects. Partitions that go with them take their rows along, unless their table goes, too.
-  func drop(_ ids: [TableID], cascade: Bool, by command: String) async throws(SQLError) {
+  func drop(_ objects: [Authorized<TableID>], cascade: Bool, by command: String) async throws(SQLError) {
+    var seen: Set<TableID> = []
+    let ids = objects.map(\.value).filter { seen.insert($0).inserted }
+    if ids.isEmpty { return }
     func partitions(_ dependents: Dependents) -> [TableDescriptor] {
       dependents.gone.sorted().compactMap { catalog.tables[$0] }.filter { object in
         object.partition.map { !dependents.gone.contains($0.table) } ?? false
@@ -215,5 +217,18 @@ extension Definer {
       throw SQLError("55006", "cannot \(command) \"\(table.name)\" because it has pending trigger events")
     }
     try await requireNoPendingChecks(of: tables, for: command, changes)
+  }
+}
+
+extension [Authorized<Truncated>] {
+  fileprivate var tables: [TableID] { map(\.value.object).filter { $0.partition == nil }.map(\.id) }
+  /// Those that are not divided again.
+  fileprivate var partitions: [TableDescriptor] {
+    map(\.value.object).filter { $0.partition != nil && $0.partition?.partitioning == nil }
+  }
+  fileprivate var ids: [TableID] { tables + partitions.map(\.id) }
+
+  fileprivate mutating func add(_ new: Element) {
+    if !contains(where: { $0.value.object.id == new.value.object.id }) { append(new) }
   }
 }

@@ -68,8 +68,7 @@ extension Definer {
   ) async throws(SQLError) {
     try session.requireWritable("DROP TABLE")
     let context = bindingContext()
-    var names: [TableName] = []
-    var partitions: [TableID] = []
+    var dropped: [Authorized<TableID>] = []
     for relation in relations {
       do throws(SQLError) {
         switch try context.relation(relation) {
@@ -77,8 +76,8 @@ extension Definer {
           throw SQLError(
             .wrongObjectType, "\"\(view.name)\" is not a table",
             hint: "Use DROP MATERIALIZED VIEW to remove a materialized view.")
-        case .table(let table): names.append(TableName(schema: table.schema, name: table.name))
-        case .query(let object, _) where object.partition != nil: partitions.append(object.id)
+        case .table(let table): dropped.append(try authorize(dropping: table))
+        case .query(let object, _) where object.partition != nil: dropped.append(try authorize(dropping: object))
         case .query(let view, _):
           throw SQLError(
             .wrongObjectType, "\"\(view.name)\" is not a table", hint: "Use DROP VIEW to remove a view.")
@@ -94,9 +93,13 @@ extension Definer {
         try await skip("table \"\(relation.name)\" does not exist")
       }
     }
-    let ids = names.compactMap { context.catalog.table(schema: $0.schema, name: $0.name)?.id }
-    if !partitions.isEmpty { return try await drop(partitions + ids, cascade: cascade, by: "DROP TABLE") }
-    if names.isEmpty { return }
+    let objects = dropped.compactMap { context.catalog.tables[$0.value] }
+    let ids = objects.map(\.id)
+    guard objects.allSatisfy({ $0.partition == nil }) else {
+      return try await drop(dropped, cascade: cascade, by: "DROP TABLE")
+    }
+    if objects.isEmpty { return }
+    let names = objects.map { TableName(schema: $0.schema, name: $0.name) }
     let changes = try schemaChanges("DROP TABLE")
     try await requireNoPendingEvents(ofDropped: ids, for: "DROP TABLE", changes)
     if cascade { try await noticeDependents(of: ids, context.catalog) }

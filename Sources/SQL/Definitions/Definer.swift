@@ -45,10 +45,8 @@ package struct Definer {
 
   /// One attempt of `define`.
   /// - Returns: the command's tag.
-  func attempt(
-    _ syntax: StatementSyntax
-  ) async throws(SQLError) -> String {
-    switch syntax {
+  func attempt(_ authorized: Authorized<StatementSyntax>) async throws(SQLError) -> String {
+    switch authorized.value {
     case .policy(let policy):
       try await change(policy)
       return policy.command

@@ -1,3 +1,4 @@
+import Keys
 import Schema
 import SessionState
 import Testing
@@ -8,7 +9,9 @@ import Testing
   private static let takeClaim = "SELECT set_config('request.jwt.claim.sub', 'bob', true)"
 
   init() async throws {
-    admin = try await TestSession()
+    let plane = MemoryDataPlane()
+    plane.begin(atClusterVersion: ClusterVersion.membershipOptions)
+    admin = try await TestSession(plane: plane)
     let answer = await admin.transcript(
       """
       CREATE ROLE authenticator NOINHERIT; CREATE USER member ROLE authenticator; CREATE USER clerk;

@@ -188,6 +188,12 @@ struct RegionalTableTests {
       (#"ALTER TABLE orders SET (placement = '{"with": "id"}')"#, "42704"),
       (
         #"""
+        CREATE ROLE tenant; GRANT CREATE ON SCHEMA public TO tenant; GRANT REFERENCES ON accounts TO tenant; SET ROLE tenant;
+        CREATE TABLE t (a int8 REFERENCES accounts); ALTER TABLE t SET (placement = '{"with": "a"}')
+        """#, "42501"
+      ),
+      (
+        #"""
         CREATE TABLE t (a int8, b int8 GENERATED ALWAYS AS (a) STORED REFERENCES accounts);
         ALTER TABLE t SET (placement = '{"with": "b"}')
         """#, "0A000"

@@ -56,6 +56,12 @@ extension Definer {
     return Authorized(object.id)
   }
 
+  /// For a table that is attached, or a partition that is detached. The owner of a parent may detach any of its partitions.
+  func authorize(replacing object: TableDescriptor) throws(SQLError) -> Authorized<TableID> {
+    try rights.requireOwnership(of: object.partition.flatMap { catalog.tables[$0.parent ?? $0.table] } ?? object)
+    return Authorized(object.id)
+  }
+
   /// The privilege on a named table covers its children and partitions, but not their sequences.
   func authorize(truncating object: TableDescriptor, as reach: Truncated.Reach, restartsIdentity: Bool)
     throws(SQLError) -> Authorized<Truncated>

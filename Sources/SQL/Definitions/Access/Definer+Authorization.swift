@@ -54,12 +54,12 @@ extension Definer {
     case .alterFunction(let name, let change):
       guard let function = try requireOwnership(of: name) else { return }
       if change.name != nil || change.schema != nil { try requireCreation(in: change.schema ?? function.schema) }
-    case .dropObjects(.schema, let names, _, _): for name in names { try requireOwnership(ofSchema: name.name) }
-    case .dropTables(let relations, _, _), .dropIndexes(let relations, _, _, _), .dropObjects(_, let relations, _, _):
-      for relation in relations { try requireRemoval(of: try named(relation)) }
-    case .dropFunctions(let names, _, _): for name in names { try requireRemoval(of: try named(name)) }
-    case .truncate(let relations, let cascade, let restartsIdentity):
-      try authorizeTruncation(of: relations, cascade: cascade, restartsIdentity: restartsIdentity)
+    case .dropIndexes(let relations, _, _, _):
+      for relation in relations { if let index = try named(relation) { _ = try authorize(dropping: index) } }
+    case .dropTables(let relations, _, _), .dropObjects(_, let relations, _, _), .truncate(let relations, _, _):
+      for relation in relations { try bindingContext().requireUsage(ofSchema: relation.schema) }
+    case .dropFunctions(let names, _, _):
+      for name in names { try bindingContext().requireUsage(ofSchema: name.name.schema) }
     case .rename(let rename) where rename.type == .schema:
       try requireOwnership(ofSchema: rename.relation.name)
       try rights.require(.create, on: ownDatabase)
@@ -142,23 +142,6 @@ extension Definer {
     try context.requirePrivileges()
   }
 
-  private func authorizeTruncation(of relations: [RelationSyntax], cascade: Bool, restartsIdentity: Bool)
-    throws(SQLError)
-  {
-    var tables = try relations.map { relation throws(SQLError) in try named(relation) }.compactMap { $0 }
-    var next = 0
-    while next < tables.count {
-      let table = tables[next]
-      next += 1
-      if table.syntaxType == .table { try rights.require(.truncate, on: table) }
-      for sequence in restartsIdentity ? catalog.sequences(of: table.id) : [] {
-        try rights.requireOwnership(of: sequence)
-      }
-      for user in cascade ? catalog.referencing(table.partition?.table ?? table.id) : []
-      where !tables.contains(where: { $0.id == user.id }) { tables.append(user) }
-    }
-  }
-
   // MARK: Objects
 
   private var ownDatabase: TableDescriptor { shown(facts.databaseObject(in: catalog)) }
@@ -199,12 +182,6 @@ extension Definer {
       guard case .list(let names) = option.value, let table = names.dropLast().last else { continue }
       try requireOwnership(of: RelationSyntax(schema: names.dropLast(2).last, name: table))
     }
-  }
-
-  /// The owner of a schema may drop all that is in it.
-  func requireRemoval(of object: TableDescriptor?) throws(SQLError) {
-    guard let object, catalog.schema(named: object.schema).map(rights.owns) != true else { return }
-    try rights.requireOwnership(of: object)
   }
 
   /// - Returns: the schema of the new object, unless that is a temporary one.

@@ -56,7 +56,8 @@ extension Definer {
     let former = try formerOwners(roles, action: "drop", "drop")
     let changes = try schemaChanges("DROP OWNED", isOneStep: false)
     // As in PostgreSQL, a subscription stays: it has a slot elsewhere.
-    let dropped = catalog.sortedObjects.filter { former.contains($0.access.owner) && $0.subscription == nil }.map(\.id)
+    let owned = catalog.sortedObjects.filter { former.contains($0.access.owner) && $0.subscription == nil }
+    let dropped = try owned.map { object throws(SQLError) in try authorize(dropping: object) }
     var changed: [TableDescriptor] = []
     for var object in catalog.sortedObjects + sharedObjects
     where object.isShared || !former.contains(object.access.owner) {
@@ -83,7 +84,7 @@ extension Definer {
     try await store(changed, by: "DROP OWNED", in: changes)
     try await removeFromPolicies(former, changes)
     try await LargeObjectDefiner(definer: self).dropOwned(by: former)
-    if !dropped.isEmpty { try await drop(dropped, cascade: cascade, by: "DROP OWNED") }
+    try await drop(dropped, cascade: cascade, by: "DROP OWNED")
   }
 
   /// A list without the grants to some roles. As with REVOKE, the current role takes back only what it may.

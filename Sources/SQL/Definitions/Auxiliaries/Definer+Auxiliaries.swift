@@ -38,13 +38,13 @@ extension Definer {
       try await apply(change, to: object, by: syntax.command)
     case .drop(let names, let ifExists, let cascade):
       try session.requireWritable(syntax.command)
-      var ids: [TableID] = []
+      var dropped: [Authorized<TableID>] = []
       for name in names {
         guard let object = try await auxiliary(name, ifExists: ifExists) else { continue }
         try rights.requireOwnership(of: shown(object))
-        if !ids.contains(object.id) { ids.append(object.id) }
+        dropped.append(try authorize(dropping: object))
       }
-      if !ids.isEmpty { try await drop(ids, cascade: cascade, by: syntax.command) }
+      try await drop(dropped, cascade: cascade, by: syntax.command)
     }
   }
 

@@ -136,7 +136,7 @@ struct Succession {
         "attaching or detaching a table that \(dependent) depends on",
         hint: "Drop that first, and create it again afterwards.")
     }
-    try await definer.drop([top.object.id], cascade: false, by: "ALTER TABLE")
+    try await definer.drop([try definer.authorize(replacing: top.object)], cascade: false, by: "ALTER TABLE")
     if changes.catalog.clusterVersion >= ClusterVersion.applications {
       var ids: [TableID: TableID] = [:]
       for member in members { ids[try successor(of: member).id] = member.object.id }

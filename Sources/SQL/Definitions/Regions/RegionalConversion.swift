@@ -11,7 +11,7 @@ import Values
 /// stay as they were. Readers go on meanwhile, and writers wait.
 struct RegionalConversion {
   enum Target {
-    case regions(RegionLayout)
+    case regions(Authorized<RegionLayout>)
     case tablespace(TableID)
   }
 
@@ -32,8 +32,8 @@ struct RegionalConversion {
     new.id = TableID(0)
     new.partitioning = nil
     switch target {
-    case .regions(let given):
-      let layout = try definer.authorize(given, of: table).value
+    case .regions(let authorized):
+      let layout = authorized.value
       self.layout = layout
       try Self.requireConvertible(table, by: layout.rule)
       new.tablespace = definer.databaseTablespace

@@ -49,10 +49,7 @@ struct RegionalDefiner {
     let table = try changes.table(id)
     var context = definer.bindingContext()
     context.catalog = changes.catalog
-    let layout = try RegionLayout(placement, of: table, context)
-    if placement.columns.isEmpty || !placement.tablespaces.isEmpty {
-      for tablespace in layout.tablespaces { try definer.requireTablespace(tablespace) }
-    }
+    let layout = try definer.authorize(try RegionLayout(placement, of: table, context), of: table)
     return try RegionalConversion(of: table, to: .regions(layout), by: definer, changes)
   }
 

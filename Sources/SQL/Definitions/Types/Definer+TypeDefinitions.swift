@@ -30,13 +30,12 @@ extension Definer {
       try await apply(change, to: object, try schemaChanges(syntax.command))
     case .drop(let type, let names, let ifExists, let cascade):
       try session.requireWritable(syntax.command)
-      var ids: [TableID] = []
+      var dropped: [Authorized<TableID>] = []
       for name in names {
         guard let object = try await collationOrExtension(name, type, ifExists: ifExists) else { continue }
-        try requireRemoval(of: shown(object))
-        if !ids.contains(object.id) { ids.append(object.id) }
+        dropped.append(try authorize(dropping: object))
       }
-      if !ids.isEmpty { try await drop(ids, cascade: cascade, by: syntax.command) }
+      try await drop(dropped, cascade: cascade, by: syntax.command)
     }
   }
 

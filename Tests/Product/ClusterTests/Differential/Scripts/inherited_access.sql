@@ -43,5 +43,48 @@ SET ROLE ia_reader
 TRUNCATE notes
 RESET ROLE
 SELECT * FROM memos
+-- A definition needs its privileges on each table that it reaches from the named one.
+CREATE TABLE above (id int, body text)
+CREATE TABLE kinds (id int PRIMARY KEY, n serial) INHERITS (above)
+CREATE TABLE ledger (kind int REFERENCES kinds)
+CREATE TABLE keys (id int PRIMARY KEY)
+CREATE TABLE whole (id int NOT NULL REFERENCES keys, body text, CONSTRAINT positive CHECK (id > 0)) PARTITION BY LIST (id)
+CREATE TABLE part PARTITION OF whole DEFAULT
+CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
+ALTER TABLE above OWNER TO ia_reader
+ALTER TABLE keys OWNER TO ia_reader
+ALTER TABLE whole OWNER TO ia_reader
+SET ROLE ia_reader
+TRUNCATE above CASCADE -- fails
+TRUNCATE ONLY above CASCADE
+TRUNCATE keys CASCADE -- fails
+TRUNCATE whole
+ALTER TABLE above ALTER body SET STORAGE PLAIN -- fails
+ALTER TABLE above ALTER body SET STATISTICS 5 -- fails
+ALTER TABLE ONLY above ALTER body SET STORAGE PLAIN
+ALTER TABLE whole ADD extra int -- fails
+ALTER TABLE whole DROP body -- fails
+ALTER TABLE whole ALTER body SET DEFAULT 'x' -- fails
+ALTER TABLE whole ALTER body SET NOT NULL -- fails
+ALTER TABLE whole ALTER id SET NOT NULL
+ALTER TABLE whole ALTER body TYPE varchar -- fails
+ALTER TABLE whole ALTER body SET STORAGE PLAIN -- fails
+ALTER TABLE whole ADD CHECK (id < 9) -- fails
+ALTER TABLE whole DROP CONSTRAINT positive -- fails
+ALTER TABLE whole ADD PRIMARY KEY (id, body) -- fails
+ALTER TABLE whole ADD UNIQUE (id)
+ALTER TABLE whole RENAME body TO other -- fails
+ALTER TABLE whole RENAME CONSTRAINT positive TO other -- fails
+CREATE TRIGGER each_row BEFORE INSERT ON whole FOR EACH ROW EXECUTE FUNCTION pass() -- fails
+CREATE TRIGGER once BEFORE INSERT ON whole EXECUTE FUNCTION pass()
+ALTER TABLE whole DETACH PARTITION part
+DROP TABLE keys, part CASCADE -- fails
+DROP FUNCTION pass CASCADE -- fails
+RESET ROLE
+GRANT TRUNCATE ON ledger TO ia_reader
+SET ROLE ia_reader
+TRUNCATE above CASCADE
+TRUNCATE above RESTART IDENTITY CASCADE -- fails
+RESET ROLE
 DROP OWNED BY ia_reader CASCADE
 DROP ROLE ia_reader
