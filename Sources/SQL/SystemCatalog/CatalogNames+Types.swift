@@ -50,7 +50,8 @@ extension CatalogNames {
       try domain?.check(value, context)
       return nil
     } catch {
-      if error.state == .featureNotSupported { throw error }
+      // A lack of memory or a cancel says nothing about the text.
+      if [.featureNotSupported, .outOfMemory, .queryCanceled].contains(error.state) { throw error }
       return error
     }
   }

@@ -16,27 +16,30 @@ extension ExtremeCallTests {
   func largeCalls() {
     let all = Self.functions(of: .function) + Self.functions(of: .aggregate)
     let picked = getenv("APUS_CALLS").map { String(cString: $0).split(separator: ",").map(String.init) }
-    var large = LargeValues()
+    // A call that is quadratic and ignores the cancel fails at a size at which it still ends.
+    let sizes = [3_000, 12_000, 50_000, 200_000].map(LargeValues.init)
     for function in picked.map({ names in all.filter { names.contains($0.name) } }) ?? all.usualShare {
-      var small = ExtremeValues(seed: UInt64(function.id.rawValue))
-      let element: TypeKind = small.random.pick([.text, .jsonb])
-      let types = function.argumentTypes.map { SQLType($0.actual(element)) }
-      let choices = types.map { large.values(of: $0) }
-      guard let only = choices.indices.filter({ !choices[$0].isEmpty }).randomElement(using: &small.random) else {
-        continue
-      }
       for isAlone in [true, false] {
-        let arguments = types.indices.map { place -> Datum in
-          let isLarge = isAlone ? place == only : !choices[place].isEmpty
-          return isLarge
-            ? small.random.pick(choices[place]) : large.plain(types[place]) ?? small.value(types[place].kind)
-        }
-        checkLarge(function, arguments, types, SQLType(function.returnType.actual(element)))
+        for large in sizes { guard checkLarge(function, large, isAlone: isAlone) else { break } }
       }
     }
   }
 
-  private func checkLarge(_ function: BuiltinFunction, _ arguments: [Datum], _ types: [SQLType], _ result: SQLType) {
+  /// - Parameter isAlone: whether only one argument is large.
+  /// - Returns: whether a call with larger values is worth it.
+  private func checkLarge(_ function: BuiltinFunction, _ large: LargeValues, isAlone: Bool) -> Bool {
+    var small = ExtremeValues(seed: 2 * UInt64(function.id.rawValue) + (isAlone ? 0 : 1))
+    let element: TypeKind = small.random.pick([.text, .jsonb])
+    let types = function.argumentTypes.map { SQLType($0.actual(element)) }
+    let result = SQLType(function.returnType.actual(element))
+    let choices = types.map { large.values(of: $0) }
+    guard let only = choices.indices.filter({ !choices[$0].isEmpty }).randomElement(using: &small.random) else {
+      return false
+    }
+    let arguments = types.indices.map { place -> Datum in
+      let isLarge = isAlone ? place == only : !choices[place].isEmpty
+      return isLarge ? small.random.pick(choices[place]) : large.plain(types[place]) ?? small.value(types[place].kind)
+    }
     var cost = Self.cost { context throws(SQLError) in try function.run(arguments, types, result, context) }
     // The first call may have loaded tables.
     if cost.unclaimedBytes > Self.unclaimedBytesMax {
@@ -48,6 +51,7 @@ extension ExtremeCallTests {
     }
     #expect(cost.unclaimedBytes <= Self.unclaimedBytesMax, "\(what) allocates more than it claims")
     #expect(cost.time < Self.longest, "\(what) goes on after a cancel")
+    return cost.time < Self.longest
   }
 
   /// - Returns: what the call has allocated beyond twice its claims, and its time.
@@ -122,24 +126,26 @@ extension BuiltinFunction {
 }
 
 /// The values of a type are those of these texts that it can read, so a new type has some without a word here.
-private struct LargeValues {
-  private static let bytes = 200_000
+private final class LargeValues {
+  private let bytes: Int
 
-  private static func many(_ part: String, _ head: String = "", _ tail: String = "") -> String {
+  init(bytes: Int) { self.bytes = bytes }
+
+  private func many(_ part: String, _ head: String = "", _ tail: String = "") -> String {
     head + String(repeating: part, count: bytes / part.utf8.count) + tail
   }
 
-  private static func distinct(_ part: (Int) -> String, _ separator: String, _ head: String = "", _ tail: String = "")
+  private func distinct(_ part: (Int) -> String, _ separator: String, _ head: String = "", _ tail: String = "")
     -> String
   {
     head + (0..<bytes / 10).map(part).joined(separator: separator) + tail
   }
 
-  private static func deep(_ open: String, _ close: String) -> String {
+  private func deep(_ open: String, _ close: String) -> String {
     String(repeating: open, count: 500) + many("1,", "[", "1]") + String(repeating: close, count: 500)
   }
 
-  private static let texts = [
+  private lazy var texts: [String] = [
     many("a"), many("a "), many("10"), many("1,", "[", "1]"), many("[],", "[", "1]"), deep("[", "]"),
     deep("{\"a\":", "}"), distinct({ "\"\($0)\":1" }, ",", "{", "}"), many("1,", "{", "1}"),
     distinct({ "\($0)=>1" }, ","), distinct({ "w\($0)" }, " "), many("a.", "", "a"), many("a|", "", "a"),
@@ -151,11 +157,11 @@ private struct LargeValues {
 
   private var known: [TypeKind: [Datum]] = [:]
 
-  mutating func values(of type: SQLType) -> [Datum] {
+  func values(of type: SQLType) -> [Datum] {
     if let values = known[type.kind] { return values }
     let mayBeLarge = type.kind.unpackingFactor > 0 || [.array, .record].contains(type.representation)
-    let values = (mayBeLarge ? Self.texts : []).compactMap { try? TextFormat.parse($0, as: type, now: 0) }
-    known[type.kind] = values.filter { $0.heapSizeEstimate > Self.bytes / 16 }
+    let values = (mayBeLarge ? texts : []).compactMap { try? TextFormat.parse($0, as: type, now: 0) }
+    known[type.kind] = values.filter { $0.heapSizeEstimate > bytes / 16 }
     return known[type.kind] ?? []
   }
 

@@ -46,32 +46,50 @@ extension FunctionLibrary {
     let matches: Test = { (a, b) throws(SQLError) in
       try PathPattern.parse(try b.heldText()).matches(LabelPath(held: try a.byteArray()))
     }
-    let matchesAny: Test = { (a, b) throws(SQLError) in
-      for pattern in try b.listed() where try matches(a, pattern) { return true }
-      return false
-    }
     let satisfies: Test = { (a, b) throws(SQLError) in
       try LabelQuery.parse(try b.heldText()).matches(LabelPath(held: try a.byteArray()))
     }
     let tests: [(test: Test, name: String, swapped: String, finding: String?)] = [
       (isAncestor, "ltree_isparent", "ltree_r_isparent", "_ltree_extract_isparent"),
       (isDescendant, "ltree_risparent", "ltree_r_risparent", "_ltree_extract_risparent"),
-      (matches, "ltq_regex", "ltq_rregex", "_ltq_extract_regex"), (matchesAny, "lt_q_regex", "lt_q_rregex", nil),
+      (matches, "ltq_regex", "ltq_rregex", "_ltq_extract_regex"), (matches, "lt_q_regex", "lt_q_rregex", nil),
       (satisfies, "ltxtq_exec", "ltxtq_rexec", "_ltxtq_extract_exec"),
     ]
     for (test, name, swapped, finding) in tests {
-      let first: @Sendable (Datum, Datum) throws(SQLError) -> Datum = { (paths, b) throws(SQLError) in
-        for path in try paths.listed() where try test(path, b) { return path }
+      // Either side may be an array, and two arrays have very many pairs.
+      @Sendable func first(_ paths: Datum, _ others: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
+        let all = try paths.listed()
+        let others = all.isEmpty ? [] : try others.listed()
+        for path in all {
+          for other in others {
+            try context.checkCancellation()
+            if try test(path, other) { return path }
+          }
+        }
         return .null
       }
-      binary(Routine(name: name)) { (a, b) throws(SQLError) in .bool(try test(a, b)) }
-      // The tests of two paths are each other's mirror images.
-      if !swapped.hasPrefix("ltree") {
-        binary(Routine(name: swapped)) { (a, b) throws(SQLError) in .bool(try test(b, a)) }
+      func define(_ name: String, isSwapped: Bool) {
+        general(Routine(name: name)) { (arguments, context) throws(SQLError) in
+          let (a, b) = (try arguments.argument(0), try arguments.argument(1))
+          return .bool(try !(isSwapped ? first(b, a, context) : first(a, b, context)).isNull)
+        }
       }
-      binary(Routine(name: "_\(name)")) { (a, b) throws(SQLError) in .bool(try !first(a, b).isNull) }
-      binary(Routine(name: "_\(swapped)")) { (a, b) throws(SQLError) in .bool(try !first(b, a).isNull) }
-      if let finding { binary(Routine(name: finding), body: first) }
+      if name == "lt_q_regex" {
+        define(name, isSwapped: false)
+        define(swapped, isSwapped: true)
+      } else {
+        binary(Routine(name: name)) { (a, b) throws(SQLError) in .bool(try test(a, b)) }
+        // The tests of two paths are each other's mirror images.
+        if !swapped.hasPrefix("ltree") {
+          binary(Routine(name: swapped)) { (a, b) throws(SQLError) in .bool(try test(b, a)) }
+        }
+      }
+      define("_\(name)", isSwapped: false)
+      define("_\(swapped)", isSwapped: true)
+      guard let finding else { continue }
+      general(Routine(name: finding)) { (arguments, context) throws(SQLError) in
+        try first(try arguments.argument(0), try arguments.argument(1), context)
+      }
     }
   }
 }
@@ -108,9 +126,9 @@ extension Datum {
 
   fileprivate func heldText() throws(SQLError) -> String { String(decoding: try byteArray(), as: UTF8.self) }
 
-  /// The elements of an array of paths or patterns.
+  /// The elements of an array of paths or patterns, or the one value.
   fileprivate func listed() throws(SQLError) -> [Datum] {
-    let array = try array()
+    guard case .array(let array) = self else { return [self] }
     guard array.dimensions.count <= 1 else { throw SQLError(.arraySubscriptError, "array must be one-dimensional") }
     if array.elements.contains(where: \.isNull) { throw SQLError("22004", "array must not contain nulls") }
     return array.elements
