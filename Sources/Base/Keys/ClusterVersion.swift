@@ -141,6 +141,8 @@ package enum ClusterVersion {
   package static let maps: UInt32 = 14
   /// A tablet's leader holds a sequence, and a sequence records whether `CACHE 100` was named.
   package static let heldSequences: UInt32 = 15
+  /// A node tells another which messages for listeners it has missed.
+  package static let messageGaps: UInt32 = 15
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

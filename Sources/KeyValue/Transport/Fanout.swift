@@ -175,8 +175,3 @@ package struct Fanout: Sendable {
     for handler in state.handlers.withLock({ $0[stream.service] }) ?? [] { handler(gap) }
   }
 }
-
-extension ClusterVersion {
-  /// A node tells another which messages it has missed.
-  package static let messageGaps: UInt32 = 15
-}

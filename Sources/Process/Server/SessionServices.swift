@@ -31,6 +31,7 @@ enum SessionServices {
       api?.hear(messages)
       return []
     }
+    node.gateway.onMissedMessages { registry.endListeners(of: $0) }
     node.transport.handle(NodeService.cancelRequest.rawValue, on: loop) { _, bytes, _ in
       // The secret is compared here, and nobody is told how that went.
       sql.cancel(try CancelKey(decoding: bytes))

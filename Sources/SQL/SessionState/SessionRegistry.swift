@@ -151,6 +151,8 @@ package final class SessionRegistry: Sendable {
     var channels: TextSet = []
     /// Of the channels.
     var database = ""
+    /// When it began to listen to each, on the monotonic clock.
+    var listensSince: TextMap<UInt64> = [:]
   }
   private let entries = Mutex<[Int32: Entry]>([:])
   /// What sessions did that have ended, by database.
@@ -217,11 +219,13 @@ package final class SessionRegistry: Sendable {
   package func channels(of processID: Int32) -> TextSet { entries.withLock { $0[processID]?.channels ?? [] } }
 
   /// Changes what a session listens to.
-  package func listen(_ processID: Int32, in database: String, _ change: (inout TextSet) -> Void) {
+  package func listen(_ processID: Int32, in database: String, at now: UInt64, _ change: (inout TextSet) -> Void) {
     entries.withLock { entries in
       guard var entry = entries[processID] else { return }
       entry.database = database
       change(&entry.channels)
+      let before = exchange(&entry.listensSince, with: [:])
+      for channel in entry.channels { entry.listensSince[channel] = before[channel] ?? now }
       entries[processID] = entry
     }
   }
@@ -236,6 +240,26 @@ package final class SessionRegistry: Sendable {
         listener.client?.hear(message)
       }
     }
+  }
+
+  /// Ends the sessions that would have heard a message which this node has missed.
+  package func endListeners(of missed: MissedMessages) {
+    jobChanges.add(1, ordering: .relaxed)
+    let error = SQLError(
+      .adminShutdown, "terminating connection because its node has missed notifications",
+      hint: "Connect and listen again, and then read what may have changed.")
+    let listeners = entries.withLock { $0.filter { !$0.value.channels.isEmpty } }.sorted { $0.key < $1.key }
+    for (processID, listener) in listeners
+    where listener.listensSince.contains(where: { missed.includes($0.key, listener.database, $0.value) }) {
+      end(processID, with: error)
+    }
+  }
+
+  /// Stops the session's statement, and ends its connection with the error.
+  package func end(_ processID: Int32, with error: SQLError) {
+    guard let entry = entries.withLock({ $0[processID] }) else { return }
+    entry.client?.end(error)
+    entry.cancel(.termination)
   }
 
   /// What all sessions have done, by database.

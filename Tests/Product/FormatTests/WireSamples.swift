@@ -38,6 +38,9 @@ extension Sample {
       identity: NodeIdentity(cluster: ClusterID(high: 8, low: 9), node: NodeID(2), incarnation: 7),
       recipient: NodeID(3), address: "h:1", progress: 500)
     introduction.versions = NodeVersions(known: 10...10)
+    var gap = MessageGap()
+    gap.add([1, 2], at: 7)
+    gap.add(nil, at: 9)
     return [
       Sample("frame", bytes: encode(frame)) { bytes in
         var decoder = FrameDecoder(payloadBytesMax: 100)
@@ -53,6 +56,11 @@ extension Sample {
         let context = try #require(TraceContext(bytes: frame.payload))
         frame.payload = context.bytes + frame.payload.dropFirst(TraceContext.byteCount)
         return encode(frame)
+      },
+      try Sample("message gap", gap) {
+        $1.write(to: &$0, now: 10)
+      } read: {
+        try MessageGap(from: &$0, now: 10)
       },
       Sample("introduction", bytes: introduction.encoded()) { try Introduction(decoding: $0).encoded() },
     ]

@@ -19,7 +19,7 @@ struct Broadcast: Sendable {
   var content: Content
 
   /// Broadcasts travel between nodes as notifications. No database has this name, so no session can send or hear them.
-  private static let database = "\u{1f}broadcast"
+  fileprivate static let database = "\u{1f}broadcast"
 
   init(topic: String, content: Content) {
     self.topic = topic
@@ -53,7 +53,7 @@ struct Broadcast: Sendable {
 /// Brings broadcasts to the channels of their topics, on all nodes, in the order in which each client has sent them.
 final class Broadcasts: Sendable {
   private struct State {
-    var channels: [[UInt8]: [ObjectIdentifier: RealtimeChannel]] = [:]
+    var channels: [[UInt8]: [ObjectIdentifier: (channel: RealtimeChannel, since: UInt64)]] = [:]
     /// For the other nodes.
     var unsent: [ChannelMessage] = []
     var unsentBytes = 0
@@ -63,10 +63,14 @@ final class Broadcasts: Sendable {
   private let services: APIServices
   private let state = Mutex(State())
 
-  init(_ services: APIServices) { self.services = services }
+  init(_ services: APIServices) {
+    self.services = services
+    services.node.gateway.onMissedMessages { [weak self] in self?.endChannels(of: $0) }
+  }
 
   func add(_ channel: RealtimeChannel) {
-    state.withLock { $0.channels[Array(channel.request.topic.utf8), default: [:]][ObjectIdentifier(channel)] = channel }
+    let member = (channel, services.node.runtime.clock.monotonicNanoseconds())
+    state.withLock { $0.channels[Array(channel.request.topic.utf8), default: [:]][ObjectIdentifier(channel)] = member }
   }
 
   func remove(_ channel: RealtimeChannel) {
@@ -106,8 +110,17 @@ final class Broadcasts: Sendable {
     for broadcast in notifications.compactMap(Broadcast.init) { deliver(broadcast, but: nil) }
   }
 
+  /// After `phx_error` a client joins again, and knows that it has been away.
+  private func endChannels(of missed: MissedMessages) {
+    for (channel, since) in state.withLock({ $0.channels.values.flatMap(\.values) })
+    where missed.includes(channel.request.topic, Broadcast.database, since) {
+      channel.loop.execute { if channel.isJoined { channel.end(by: "phx_error") } }
+    }
+  }
+
   private func deliver(_ broadcast: Broadcast, but sender: RealtimeChannel?) {
-    let channels = state.withLock { $0.channels[Array(broadcast.topic.utf8)] }?.values.filter { $0 !== sender } ?? []
+    let members = state.withLock { $0.channels[Array(broadcast.topic.utf8)] } ?? [:]
+    let channels = members.values.map(\.channel).filter { $0 !== sender }
     for share in Dictionary(grouping: channels, by: { ObjectIdentifier($0.loop) }).values {
       share[0].loop.execute { for channel in share { channel.hear(broadcast) } }
     }

@@ -74,7 +74,7 @@ extension SQLSession {
   /// - Returns: nil in a simulation.
   func openHeapAccount() -> HeapAccount? {
     limits.execution.memory?.openAccount { [registry, processID = facts.processID] in
-      _ = registry.signal(.terminate, to: processID)
+      registry.end(processID, with: .largestClient)
     }
   }
 

@@ -83,7 +83,7 @@ extension SQLSession {
     if changes.isEmpty { return }
     if !changes.listening.isEmpty {
       hasListened = true
-      registry.listen(facts.processID, in: channelDatabase) { channels in
+      registry.listen(facts.processID, in: channelDatabase, at: clock.monotonicNanoseconds()) { channels in
         for change in changes.listening {
           switch change {
           case .begin(let channel): channels.insert(channel)
