@@ -85,7 +85,8 @@ struct HeldSequenceTests {
     _ = try values()
     try sessions[0].run(change)
     cluster.advance(seconds: 10)
-    _ = try values()
+    // A session has a meter of its own for the first call of a plan.
+    for _ in 0..<3 { _ = try values() }
     #expect(try sessions.map { try $0.remoteTrips(of: Self.insert) }.sorted() == [0, 1, 1])
   }
 

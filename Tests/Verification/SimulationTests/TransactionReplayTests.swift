@@ -92,6 +92,25 @@ struct TransactionReplayTests {
     #expect(replayCount == 1)
   }
 
+  @Test(
+    "does not fill a table without the definition's earlier steps",
+    arguments: ["CREATE TABLE made AS TABLE slow", "REFRESH MATERIALIZED VIEW kept"])
+  func definition(sql: String) throws {
+    try client.run(
+      """
+      CREATE VIEW slow AS SELECT n::int8 FROM generate_series(1, 2) n WHERE pg_sleep(10)::text = '';
+      CREATE MATERIALIZED VIEW kept AS TABLE slow
+      """)
+    let outcome = try client.start(sql)
+    cluster.advance(seconds: 1)
+    let others = cluster.members.filter { $0 != gateway }
+    for node in others { cluster.crash(node, .kill) }
+    cluster.advance(seconds: 3)
+    for node in others { try cluster.start(node) }
+    #expect(#expect(throws: SQLError.self, performing: outcome)?.state == .serializationFailure)
+    #expect(try other.run("TABLE kept ORDER BY n") == "1 2")
+  }
+
   private func copy(_ lines: String, aborts: Bool = false) throws {
     _ = try cluster.run(on: gateway) { [own = client.session] _ in
       try await own.answer(to: "COPY nests FROM STDIN", input: Array(lines.utf8), aborts: aborts)

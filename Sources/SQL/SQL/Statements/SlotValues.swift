@@ -63,9 +63,7 @@ struct SlotValues {
     published.current = settings
     var format = context.settings
     format.names = ObjectNames(SessionNames(session.names, following: { published.current ?? settings }))
-    return EvaluationContext(
-      statementTime: context.statementTime, transactionTime: context.transactionTime, settings: format,
-      parameters: context.parameters, random: context.random, clock: context.clock, isCanceled: { Task.isCancelled })
+    return context.with(settings: format)
   }
 
   private func evaluate(_ expression: Expression) async throws(SQLError) -> Datum {
@@ -178,7 +176,7 @@ struct SlotValues {
       guard case .float8(let seed) = try await evaluate(seed) else { return .null }
       session.seededRandom = try SeededRandom(seed)
       return .text("")
-    case .seededRandom: return .float8(session.seededRandom?.next() ?? Double(session.random.next() >> 11) * 0x1p-53)
+    case .seededRandom: return .float8(session.seededRandom?.next() ?? Double(context.random() >> 11) * 0x1p-53)
     case .exportSnapshot: return .text(try await session.exportSnapshot())
     case .distribute(let arguments):
       let values = try await self.values(of: arguments)

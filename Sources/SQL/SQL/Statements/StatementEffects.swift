@@ -27,7 +27,7 @@ struct StatementEffects {
     if let ofRoutines {
       transaction.channels.rollBack(to: ofRoutines.channels)
       transaction.droppedAtCommit = ofRoutines.droppedAtCommit
-      session.settings.restore(ofRoutines.settings)
+      session.settings.rewind(to: ofRoutines.settings)
       transaction.largeObjects?.restore(descriptors ?? [])
     }
     transaction.deferred?.events.rollBack(to: deferred)

@@ -498,7 +498,11 @@ final class StatementRun {
     }
     // Its commit has failed, and has rolled it back.
     guard let transaction = session.transaction, transaction.data != nil else { return true }
-    let isFirst = transaction.statementCount == 0 && transaction.savepoints.isEmpty
+    // A definition that runs this statement has done its earlier steps in the same transaction.
+    let isOfDefinition =
+      session.place.isPart || execution.statement.catalogBeforeTable != nil
+      || execution.statement.stored != nil && session.routines.isRestricted
+    let isFirst = transaction.statementCount == 0 && transaction.savepoints.isEmpty && !isOfDefinition
     // Above READ COMMITTED the statement keeps its snapshot, which helps only where it needs a new plan.
     let goesOn = data.options.isolation == .readCommitted || error.needsNewPlan && !isFirst
     if goesOn, !transaction.isStale, (try? await data.rollback(to: mark)) != nil {
