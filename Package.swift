@@ -231,7 +231,7 @@ let modules: [Target] = [
       "Operations", "PlacementRules", "Plan",
       "Runtime", "Schema", "SessionState", "Values",
     ], settings: sealed),
-  module("SQL/Spatial", ["CMaps", "Expressions", "Schema", "Values"], settings: compact),
+  module("SQL/Spatial", ["CMaps", "Coding", "Expressions", "Schema", "Values"], settings: compact),
   module(
     "SQL/Functions",
     [
@@ -392,7 +392,7 @@ let modules: [Target] = [
     dependencies: [
       "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations", "Operator",
       "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell", "Schema", "Security", "Server",
-      "Simulation", "Standby", "Subscriptions", "Tokens", "UserScripts", "Values",
+      "Simulation", "Spatial", "Standby", "Subscriptions", "Tokens", "UserScripts", "Values",
       "CCommit", logging, argumentParser,
     ],
     swiftSettings: cold,

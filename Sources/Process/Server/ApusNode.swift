@@ -90,10 +90,7 @@ package final class ApusNode: Sendable {
     guard let cluster = configuration.clusterID else { throw ConfigurationError("cluster is not an id") }
     let files = try configuration.securityFiles()
     let standstills = Standstills(logger: logger)
-    let memory = MemoryBudget(
-      of: "the node",
-      bytesMax: configuration.memoryMebibytes > 0
-        ? configuration.memoryMebibytes << 20 : ProcessFacts.memoryBytesMax / 4)
+    let memory = MemoryBudget(of: "the node", bytesMax: configuration.memoryBytesMax)
     let loops = configuration.loops > 0 ? configuration.loops : NodeConfiguration.loops(amongNodes: 1)
     var runtime = RealRuntime.make(loops: loops, queries: max(2, loops), memory: memory) {
       standstills.add($0)

@@ -41,7 +41,7 @@ struct KeyValueService: Sendable {
     case .batches: ("apus_kv_batches_total", "Batches of such commands that went to a tablet's leader.")
     case .transactions: ("apus_kv_transactions_total", "Transactions for commands that no batch could run.")
     case .unknownOutcomes:
-      ("apus_kv_unknown_outcomes_total", "Batches and transactions that were answered with UNKNOWN.")
+      ("apus_kv_unknown_outcomes_total", "Batches and transactions whose outcome is unknown.")
     case .reruns:
       ("apus_kv_reruns_total", "Requests that ran again, for a lock or for something else that they lacked.")
     case .unorderedMessages:
