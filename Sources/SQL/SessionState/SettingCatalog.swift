@@ -87,6 +87,9 @@ enum SettingCatalog {
         "apus.home_region_only", .boolean, "off", client,
         "Restricts new transactions to tablets in this node's region, so that they wait for no other region."),
       setting(
+        "apus.restore_anywhere", .boolean, "off", client,
+        "Lets the restore of a dump store rows of regional tables outside of their regions."),
+      setting(
         "apus.replay", .boolean, "on", client,
         "Runs a READ COMMITTED transaction again that has lost its locks, if its client cannot tell."),
       setting(
