@@ -64,10 +64,8 @@ package struct FunctionDescriptor: Sendable {
   /// The catalog's objects that its signature names.
   package var typesOfUsers: Set<TableID> {
     let all = parameters + columns + [Parameter(name: "", type: result, declared: declaredResult)]
-    return Set(
-      all.filter { !$0.type.isOfSystemRows }.compactMap {
-        $0.declared?.id ?? $0.type.kind.ownObject.map { TableID($0) }
-      })
+    let named = all.compactMap { $0.declared?.id ?? $0.type.kind.ownObject.map { TableID($0) } }
+    return Set(named.filter { !SQLType(composite: $0.rawValue).isOfSystemRows })
   }
 
   /// The name of the catalog's object.

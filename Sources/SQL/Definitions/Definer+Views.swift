@@ -212,8 +212,7 @@ extension Definer {
     let insert = InsertSyntax(
       relation: RelationSyntax(schema: table.schema, name: table.name), columns: [], source: source,
       onConflict: nil, returning: [], with: query.with)
-    var filling = ParsedScript.Statement(
-      syntax: .insert(insert), text: statement.text, parameterCount: statement.parameterCount)
+    var filling = ParsedScript.Statement(syntax: .insert(insert), text: statement.text, parameterCount: 0)
     filling.isLong = statement.isLong
     guard let count = try await session.runLast(filling, stored: stored, before: before)?.split(separator: " ").last
     else {

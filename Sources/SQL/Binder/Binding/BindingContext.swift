@@ -85,7 +85,7 @@ package struct BindingContext: Sendable {
     facts: SessionFacts
   ) {
     self.catalog = catalog
-    shapes = RowShapes(catalog)
+    shapes = RowShapes(catalog, virtualTables)
     self.virtualTables = virtualTables
     self.searchPath = searchPath
     self.format = format

@@ -172,7 +172,11 @@ extension BindingContext {
   package func shaped(_ function: FunctionDescriptor) -> FunctionDescriptor {
     var function = function
     function.mapTypes { type, declared in
-      guard let relation = declared.flatMap({ catalog.tables[$0.id] }) else { return type }
+      guard let declared else { return type }
+      guard let relation = catalog.tables[declared.id] else {
+        let rows = SQLType(composite: declared.id.rawValue)
+        return rows.isOfSystemRows ? SQLType(type.kind, rows.modifier) : type
+      }
       if let base = relation.domain?.type { return base.composite == nil ? type : SQLType(type.kind, base.modifier) }
       return SQLType(type.kind, rowType(of: relation).modifier)
     }

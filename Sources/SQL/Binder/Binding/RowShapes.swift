@@ -24,7 +24,7 @@ package final class RowShapes: Sendable {
   private let catalog: CatalogSnapshot
   private let system: VirtualTables
 
-  convenience init(_ catalog: CatalogSnapshot, _ system: VirtualTables = VirtualTables([])) {
+  convenience init(_ catalog: CatalogSnapshot, _ system: VirtualTables) {
     self.init(catalog, system, Listing())
   }
 

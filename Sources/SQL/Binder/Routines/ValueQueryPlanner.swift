@@ -11,6 +11,7 @@ struct ValueQueryPlanner {
   /// What the collation of a user has for its id in a coded query, which holds the whole definition.
   fileprivate static let namelessCollationOID: UInt32 = 1 << 28
 
+  private let outer: [OuterValue]
   private let parameters: [Int]
   private var stages: [ValueQuery.Stage] = []
   private var isStable = false
@@ -25,14 +26,29 @@ struct ValueQueryPlanner {
     case .array where subquery.query.columns.first?.type.kind.element == nil: result = .array
     case .array, .quantified, .call: return nil
     }
-    var planner = ValueQueryPlanner(parameters: subquery.outer.map(\.parameter))
+    var planner = ValueQueryPlanner(outer: subquery.outer)
     planner.add(subquery.query)
     guard planner.isPossible else { return nil }
     return ValueQuery.expression(
       planner.stages, yielding: result, subquery.type, inputs: subquery.outer.map(\.value), isStable: planner.isStable)
   }
 
-  private init(parameters: [Int]) { self.parameters = parameters }
+  private init(outer: [OuterValue]) {
+    self.outer = outer
+    parameters = outer.map(\.parameter)
+  }
+
+  /// A subquery does not list the inputs that a table of WITH around it reads, so it gets all of this query's.
+  private func passingInputs(to subquery: BoundSubquery) -> BoundSubquery {
+    guard subquery.query.containsQuery(where: { if case .common = $0.source { true } else { false } }) else {
+      return subquery
+    }
+    var passed = subquery
+    for input in outer where !subquery.outer.contains(where: { $0.parameter == input.parameter }) {
+      passed.outer.append(OuterValue(parameter: input.parameter, value: .parameter(input.parameter, input.value.type)))
+    }
+    return passed
+  }
 
   private mutating func add(_ plan: SelectPlan) {
     guard plan.windows.isEmpty, plan.distinctOn.isEmpty, plan.groupingSets == nil, plan.offset == nil, !plan.hasTies,
@@ -40,7 +56,7 @@ struct ValueQueryPlanner {
     else { return isPossible = false }
     var values: [Expression?] = []
     for subquery in plan.subqueries {
-      values.append(Self.expression(of: subquery.mappingInputs { $0.putting(values) }))
+      values.append(Self.expression(of: passingInputs(to: subquery).mappingInputs { $0.putting(values) }))
     }
     var types = plan.source.types
     addSource(plan.source, values)

@@ -49,6 +49,15 @@ package struct RowMaker: Sendable {
 
   private func waits(_ source: ColumnSource) -> Bool { source.waits || compiled.hasOrderedCalls && source.needsCatalog }
 
+  /// Whether it is a column's default, which the binder has made a call because the statement may change a setting.
+  private func followsSettings(_ source: ColumnSource, asDefaultOf column: Int) -> Bool {
+    guard case .value(.placeholder(.subquery(let number), _)) = source,
+      case .call(.underSettings(let value, _)) = compiled.subqueries[number].kind,
+      case .expression(let own, _)? = table.columns[column].insertedDefault
+    else { return false }
+    return value.isSame(as: own)
+  }
+
   /// Rows of VALUES.
   /// - Parameter areOfList: PostgreSQL computes a row of a list before its defaults, and a single row column by column.
   func rows(_ sources: ArraySlice<[ColumnSource]>, areOfList: Bool) async throws(SQLError) -> [Row] {
@@ -72,7 +81,8 @@ package struct RowMaker: Sendable {
     var order: [Int]?
     if areOfList, let first = sources.first {
       let all = table.columns.indices
-      order = all.filter { first[$0].readsSubquery } + all.filter { !first[$0].readsSubquery }
+      let given = all.filter { first[$0].readsSubquery && !followsSettings(first[$0], asDefaultOf: $0) }
+      order = given + all.filter { !given.contains($0) }
     }
     for place in table.columns.indices {
       let column = order?[place] ?? place

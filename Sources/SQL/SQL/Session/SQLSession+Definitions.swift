@@ -42,7 +42,7 @@ extension SQLSession {
       variables?.values = zip(parameters, execution.bound.parameterTypes).map { .constant($0, $1) }
     }
     let session = SessionOfDefinition(
-      session: self, sourceText: text, parameters: parameters, sink: sink, variables: variables)
+      session: self, sourceText: text, sink: sink, variables: variables)
     var executor = execution.executor
     attachValues(to: &executor, sink: sink)
     return Definer(
@@ -65,7 +65,6 @@ extension SQLSession {
 
   fileprivate func runLast(
     _ part: ParsedScript.Statement, text: String, stored: [ViewDefinition.Dependency]?, before: CatalogSnapshot?,
-    parameters: [Datum],
     variables: RoutineVariables?, sink: any ResultSink
   ) async throws(SQLError) -> String? {
     let statement = CachedStatement(part, text: text)
@@ -76,7 +75,7 @@ extension SQLSession {
     defer { place.isLast = isLast }
     let restricted = stored == nil ? nil : RestrictedOperation(in: self)
     defer { restricted?.end(in: self) }
-    guard case .command(let tag) = try await start(statement, parameters: parameters, sink: sink)
+    guard case .command(let tag) = try await start(statement, sink: sink)
     else {
       return nil
     }
@@ -89,7 +88,6 @@ extension SQLSession {
 private struct SessionOfDefinition: DefiningSession {
   let session: SQLSession
   let sourceText: String
-  let parameters: [Datum]
   let sink: any ResultSink
   var dialectOfNewDatabases: Dialect { session.limits.dialectOfNewDatabases }
   /// Of a `CREATE TABLE AS`: its parameters, or the variables of its function.
@@ -183,6 +181,6 @@ private struct SessionOfDefinition: DefiningSession {
     async throws(SQLError) -> String?
   {
     try await session.runLast(
-      part, text: sourceText, stored: stored, before: before, parameters: parameters, variables: variables, sink: sink)
+      part, text: sourceText, stored: stored, before: before, variables: variables, sink: sink)
   }
 }

@@ -185,6 +185,8 @@ extension Interpreter {
         }
         frame.rowCount = count ?? (readsAll ? seen : min(seen, 1))
         last = (rows, columns ?? [], count != nil)
+        // `UPDATE pg_settings` yields rows that it has not asked for.
+        if case .update(let update) = prepared.statement.statement.syntax, update.returning.isEmpty { last = nil }
         if tag == .call, isWritten, let row = rows.first, let fields = columns?.map(\.field) {
           return try assignOutputs(row, fields, of: prepared.statement)
         }
