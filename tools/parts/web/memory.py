@@ -78,7 +78,7 @@ def check(stack: ExitStack, home: Path, port: int) -> None:
             require(b'"XX000"' not in reply.body[:1000], f"{method} {path[:100]} has got {reply.body[:300]!r}")
 
     def channels(event: str, payload: str, count: int) -> None:
-        subscriber = Subscriber(scene, key, max_queue=None)
+        subscriber = Subscriber(scene, key, max_queue=None, ping_interval=None)
         with suppress(import_module("websockets").ConnectionClosed):
             for number in range(count):
                 head = f'{{"topic": "realtime:{id(subscriber)}-{number}", "ref": "1", "event":'
@@ -90,7 +90,7 @@ def check(stack: ExitStack, home: Path, port: int) -> None:
 
     def relay(_: int) -> None:
         with suppress(import_module("websockets").ConnectionClosed):
-            socket = scene.socket("/v2")
+            socket = scene.socket("/v2", ping_interval=None)
             socket.send(message(b"", b"\0\3\0\0user\0edge\0database\0apus\0\0") + message(b"p", b"pass\0"))
             socket.send(message(b"Q", b" " * BODY_BYTES + b"\0") + message(b"X", b""))
             while True:

@@ -176,12 +176,14 @@ extension StatementBinder {
       } else {
         table.visiblePositions(in: writtenPartition).map { table.columns[$0].type }
       }
-    let plan = try bindSelect(select, literals: Rule.literalsTakeColumnTypes.holds ? literals : [])
+    let optional = OptionalValues(in: select)
+    let plan = try bindSelect(optional.query, literals: Rule.literalsTakeColumnTypes.holds ? literals : [])
+    let valueCount = plan.visibleCount - optional.places.count
     let targets = try insertTargets(
-      listed, forValues: plan.visibleCount, at: select.items.last?.location, syntax, table)
+      listed, forValues: valueCount, at: select.items.last?.location, syntax, table)
     var binder = self.binder(clause: "INSERT")
     // The defaults and the casts to the columns' types may have to follow settings.
-    if context.sessionAccess != nil { binder.subqueries = [] }
+    if context.sessionAccess != nil || !optional.places.isEmpty { binder.subqueries = [] }
     var sources = binder.defaults(of: table)
     var parts = PartsOfColumns()
     for (index, target) in targets.enumerated() {
@@ -197,7 +199,16 @@ extension StatementBinder {
         continue
       }
       if try overridesIdentity(column, syntax) { continue }
-      sources[target] = .value(try binder.assignment(value, to: column, at: location))
+      var stored = try binder.assignment(value, to: column, at: location)
+      if let number = optional.places.firstIndex(of: index) {
+        let given = WhenClause(condition: .column(valueCount + number, .boolean), result: stored)
+        let missing = try binder.skippable { binder throws(SQLError) in
+          try defaultValue(of: column, &binder, at: location)
+        }
+        binder.guardSubqueries(in: missing, skipped: [given.condition])
+        stored = .when([given], otherwise: missing, stored.type)
+      }
+      sources[target] = .value(stored)
     }
     absorb(binder)
     return .query(plan, sources)
@@ -229,25 +240,12 @@ extension StatementBinder {
         let before = earlier.map { assignments[$0].value } ?? .column(position, column.type)
         value = try binder.bindPart(item, item.value, of: column, in: before)
       } else if case .defaultValue = item.value {
-        switch column.insertedDefault {
-        case .expression(let expression, _):
-          guard case .numbered(let overNumbers, let sequences) = ColumnSource(defaultOf: column) else {
-            value = binder.callingRoutines(in: expression)
-            break
-          }
-          var (counter, numbers): (ColumnDescriptor, [Expression]) = (column, [])
-          counter.type = .int8
-          for id in sequences { numbers.append(try nextValue(of: id, for: counter, &binder, at: item.location)) }
-          value = overNumbers.replacing { if case .column(let place, _) = $0 { numbers[place] } else { nil } }
-        case .generated(let expression, _):
+        if case .generated(let expression, _) = column.insertedDefault {
           // What it is computed from decides, unless the statement is a part of `SET EXPRESSION`.
           if context.skipsTriggers { assignments.append(Assignment(column: position, value: expression)) }
           continue
-        case .nextValue(let sequence), .identity(_, let sequence):
-          value = try nextValue(of: sequence, for: column, &binder, at: item.location)
-        case .rowID: throw SQLError(.internalError, "a row's own number has no name")
-        case nil: value = .constant(.null, column.type)
         }
+        value = try defaultValue(of: column, &binder, at: item.location)
       } else {
         value = try binder.bindAssignment(item.value, to: column)
         if case .identity(true, _) = column.defaultValue, !context.facts.isSubscriber {
@@ -279,6 +277,27 @@ extension StatementBinder {
     }
     let all = table.completing(assignments)
     return updatedPartition.map { table.keepingRows(in: $0, context.numbers(of: $0), all) } ?? all
+  }
+
+  /// A column's default as a part of the statement, which computes it for each row that needs it.
+  private func defaultValue(of column: ColumnDescriptor, _ binder: inout ExpressionBinder, at location: Int?)
+    throws(SQLError) -> Expression
+  {
+    switch column.insertedDefault {
+    case .expression(let expression, _):
+      guard case .numbered(let overNumbers, let sequences) = ColumnSource(defaultOf: column) else {
+        return binder.callingRoutines(in: expression)
+      }
+      var counter = column
+      counter.type = .int8
+      var numbers: [Expression] = []
+      for id in sequences { numbers.append(try nextValue(of: id, for: counter, &binder, at: location)) }
+      return overNumbers.replacing { if case .column(let place, _) = $0 { numbers[place] } else { nil } }
+    case .nextValue(let sequence), .identity(_, let sequence):
+      return try nextValue(of: sequence, for: column, &binder, at: location)
+    case .generated, .rowID: throw SQLError(.internalError, "no statement names the value of this column")
+    case nil: return .constant(.null, column.type)
+    }
   }
 
   /// `SET id = DEFAULT`: each row takes a number of its own.
