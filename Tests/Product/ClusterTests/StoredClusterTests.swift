@@ -36,12 +36,13 @@ extension ClusterTests {
   }
 
   @Test(
-    "An encrypted cluster of an earlier release keeps its slot and its standby through an upgrade", arguments: [12, 13])
+    "An encrypted cluster of an earlier release keeps its slot and its standby through an upgrade",
+    arguments: [12, 13, 14])
   func storedClusterWithStandby(format: Int) throws {
     let fixture = StoredFixture(format: format)
     var primary = try SharedCluster.scratch("stored-primary")
     defer { _ = try? primary.destroy() }
-    // An hour after the fixture's time: a day after it, the slots are invalid.
+    // An hour after the fixture's time, so that its jobs have few runs to catch up on.
     let skew = try Date("2025-01-01T01:00:00Z", strategy: .iso8601).timeIntervalSinceNow
     primary.environment["APUS_WALL_SKEW_US"] = "\(Int(skew * 1e6))"
     try fixture.unpack("cluster", as: primary)
@@ -85,7 +86,7 @@ extension ClusterTests {
 
   @Test(
     "An encrypted backup of an earlier release restores its end, and a moment inside an increment",
-    arguments: [11, 12, 13])
+    arguments: [11, 12, 13, 14])
   func storedBackup(format: Int) throws {
     let fixture = StoredFixture(format: format)
     let cluster = try SharedCluster.scratch("restored")
