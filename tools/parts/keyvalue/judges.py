@@ -37,7 +37,7 @@ REDIS_8 = {
         (XDELEX (x1|$x)|XACKDEL (x1|$x) $group) {POLICY} {IDS}
         !(XACK x1 $group $entry|XPENDING x1 $group|XRANGE x1 - +|XREAD STREAMS x1 $x + +)""",
     "lags": """
-        !XGROUP CREATE x1 $group (0|$) MKSTREAM [ENTRIESREAD $index]
+        !XGROUP CREATE x1 $group (0|$) MKSTREAM
         !XADD x1 [MAXLEN $count] 5-* $m $v
         !(XDEL x1 $entry|XTRIM x1 MAXLEN $count|XGROUP SETID x1 $group (0|$|$entry))
         !XREADGROUP GROUP $group $consumer [COUNT (1|2)] STREAMS x1 >
@@ -69,12 +69,12 @@ class Judge:
     scans: str = "(SCAN|HSCAN $h|SSCAN $t|ZSCAN $z)"
     # The option that leaves out the values or scores of these scans.
     scan_option: str = ""
-    # The figures of XINFO that it gets wrong. A later release judges them.
-    faulty_figures: tuple[bytes, ...] = ()
+    # The figures of XINFO that another release judges. Redis 7.0 miscounts lags, and later ones create consumers sooner.
+    unjudged: tuple[bytes, ...] = ()
 
 
 JUDGES = {
-    "redis-7.0": Judge(FAMILIES, faulty_figures=(b"entries-read", b"lag")),
-    "redis-8.8": Judge(REDIS_8, "redis-server=8.8", "HSCAN $h", "NOVALUES"),
+    "redis-7.0": Judge(FAMILIES, unjudged=(b"entries-read", b"lag")),
+    "redis-8.8": Judge(REDIS_8, "redis-server=8.8", "HSCAN $h", "NOVALUES", unjudged=(b"consumers",)),
     "valkey-9.1": Judge(VALKEY_9, "valkey-server=9.1", "ZSCAN $z", "NOSCORES"),
 }
