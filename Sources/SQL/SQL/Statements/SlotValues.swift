@@ -62,7 +62,8 @@ struct SlotValues {
     let settings = session.settings
     published.current = settings
     var format = context.settings
-    format.names = ObjectNames(SessionNames(session.names, following: { published.current ?? settings }))
+    format.names = ObjectNames(
+      SessionNames(session.names, following: { published.current ?? settings }, at: session.knownNames.snapshot))
     return context.with(settings: format)
   }
 
