@@ -11,7 +11,9 @@ extension SessionFacts {
   }
 
   package func rights(of role: RoleID, in catalog: CatalogSnapshot) -> Rights {
-    Rights(role, in: catalog, database: record(ofDatabase: database))
+    var rights = Rights(role, in: catalog, database: record(ofDatabase: database))
+    if role == loginRole { rights.codeAuthor = ownerOfGivenRows }
+    return rights
   }
 
   /// The record of the session's database, or of another one.

@@ -29,7 +29,9 @@ package struct SessionFacts: Sendable {
   /// Whether it runs only the statements that the node writes for the bearer of a token. Its role needs no `LOGIN` then.
   package var servesBearers = false
   /// Whether its queries may ask which of some given rows the role could select.
-  package var testsGivenRows = false
+  package var testsGivenRows: Bool { ownerOfGivenRows != nil }
+  /// The owner of the tables whose rows it tests. Their policies get no privilege of the login role that this role lacks.
+  package var ownerOfGivenRows: RoleID?
   /// Set where it stands in for sessions of another node. Its process id then tells only that node.
   package var gatewayNeed: GatewayNeed?
 

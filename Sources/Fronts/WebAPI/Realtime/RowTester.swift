@@ -1,6 +1,7 @@
 import Keys
 import RestQueries
 import Runtime
+import Schema
 import Values
 
 /// Runs the queries that test changed rows, on all query threads of a node.
@@ -9,6 +10,8 @@ final class RowTester: Sendable {
     var test: RowTest
     var parameters: [ArraySlice<UInt8>?]
     var caller: Caller
+    /// Of the table.
+    var owner: RoleID
     /// Set where the policies are to judge as they would have at an earlier time.
     var time: HybridTime?
   }
@@ -60,7 +63,7 @@ final class RowTester: Sendable {
   private static func run(_ query: Query, in pool: SessionPool, _ cancellation: Cancellation) async throws(SQLError)
     -> Set<Int>
   {
-    let session = try await pool.take(.rowTests, for: query.caller, from: nil, cancellation)
+    let session = try await pool.take(.rowTests(owner: query.owner), for: query.caller, from: nil, cancellation)
     var numbers: Set<Int> = []
     var failure: SQLError?
     do throws(SQLError) {
@@ -69,10 +72,11 @@ final class RowTester: Sendable {
         try await session.parse("BEGIN AS OF SYSTEM TIME \(time.microseconds).\(time.logical)")
         try await session.run("", [], mayCommit: false) { _, _, _ in }
       }
-      try await session.run(name, query.parameters, mayCommit: true) { rows, _, _ throws(SQLError) in
+      try await session.run(name, query.parameters, mayCommit: false) { rows, _, _ throws(SQLError) in
         for row in rows { numbers.insert(Int(try row[0].integer())) }
       }
-      try await session.commit()
+      // A policy must not tell others what it has seen, and a read-only transaction could still notify them.
+      await session.rollBack()
     } catch {
       failure = error
     }

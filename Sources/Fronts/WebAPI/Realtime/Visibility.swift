@@ -47,7 +47,11 @@ final class Visibility: @unchecked Sendable {
         }
         try published.requireSelectable(binding.columns ?? [], of: table, by: rights)
         let probe = try query(on: Array("[]".utf8)[...], filteredCount: 0, of: table, binding.filter, for: caller)
-        _ = try await tester.run([.success(probe)])[0].get()
+        guard case .failure(var error) = await tester.run([.success(probe)])[0] else { continue }
+        if error.state == .insufficientPrivilege, table.traits.hasRowSecurity {
+          error.hint = "In live changes, policies have only the privileges that the table's owner has too."
+        }
+        throw error
       }
     }
   }
@@ -145,7 +149,8 @@ final class Visibility: @unchecked Sendable {
   }
 
   private static let reasons: [SQLState: String] = [
-    .insufficientPrivilege: "permission denied", .configurationLimitExceeded: "the filters and policies take too long",
+    .insufficientPrivilege: "permission denied, to the subscriber or to the owner of the policies,",
+    .configurationLimitExceeded: "the filters and policies take too long",
   ]
 
   private func query(
@@ -154,7 +159,8 @@ final class Visibility: @unchecked Sendable {
   ) throws(SQLError) -> RowTester.Query {
     let test = try test(of: table, filter)
     return RowTester.Query(
-      test: test, parameters: test.parameters(rows: rows, filteredCount: filteredCount, filter), caller: caller)
+      test: test, parameters: test.parameters(rows: rows, filteredCount: filteredCount, filter), caller: caller,
+      owner: table.access.owner)
   }
 
   private func test(of table: TableDescriptor, _ filter: ChangeFilter) throws(SQLError) -> RowTest {

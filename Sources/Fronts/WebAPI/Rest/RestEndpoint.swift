@@ -42,7 +42,8 @@ final class RestEndpoint: @unchecked Sendable {
         preferences: preferences,
         media: media)
       let use = SessionPool.Key.Use.rest(
-        schema: schema, isReadOnly: run.statement.isReadOnly, timeZone: preferences.timeZone)
+        schema: schema, isReadOnly: run.statement.isReadOnly, timeZone: preferences.timeZone,
+        ofFunction: run.statement.settings)
       do throws(SQLError) {
         let session = try await pool.take(use, for: caller, from: request.peer, request.cancellation)
         let result = await run.result(in: session)

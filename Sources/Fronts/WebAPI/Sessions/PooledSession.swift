@@ -1,6 +1,7 @@
 import PostgresWire
 import Runtime
 import SQL
+import Schema
 import SessionState
 import Tokens
 import Values
@@ -20,6 +21,7 @@ final class PooledSession: @unchecked Sendable {
   private let release: @Sendable () -> Void
   /// By the objects that stand for them. It keeps these, so that no other object gets the address of one.
   private var prepared: [ObjectIdentifier: (name: String, owner: AnyObject)] = [:]
+  private var preparedBytes = 0
   private var address: String??
   private var token: Token?
   /// The settings that describe the request, as the session has them, and those that it has yet to take.
@@ -30,6 +32,8 @@ final class PooledSession: @unchecked Sendable {
   private var isSpoiled = false
 
   private static let preparedMax = 200
+  /// A plan takes many times the size of its text.
+  private static let preparedBytesMax = 64 << 10
 
   init(for key: SessionPool.Key, of role: String, generation: Int, on loop: any Loop, _ services: APIServices)
     async throws(SQLError)
@@ -40,19 +44,20 @@ final class PooledSession: @unchecked Sendable {
     // Each use brings the claims of its own token.
     var principal = Principal(user: role, author: .client, token: .bearer(claims: ""))
     switch key.use {
-    case .rest(let schema, let isReadOnly, let timeZone):
+    case .rest(let schema, let isReadOnly, let timeZone, let ofFunction):
       factory.servesBearers = true
       let path = SQLText.quotedIdentifier(services.settings.schemas[schema]) + ", public, extensions"
       settings += [("search_path", path), ("role", role)]
+      settings += ofFunction.map { ($0.name, $0.value) }
       if isReadOnly { settings.append(("default_transaction_read_only", "on")) }
       if let timeZone { settings.append(("timezone", timeZone)) }
     case .sql(let name, let options, let hasToken):
       if !hasToken { principal.token = .none }
       database = String(decoding: name, as: UTF8.self)
       settings.insert(("options", String(decoding: options, as: UTF8.self)), at: 0)
-    case .rowTests:
+    case .rowTests(let owner):
       factory.servesBearers = true
-      factory.testsGivenRows = true
+      factory.ownerOfGivenRows = owner
       settings += [
         ("search_path", "public, extensions"), ("default_transaction_read_only", "on"), ("statement_timeout", "0"),
         ("datestyle", "ISO, MDY"), ("intervalstyle", "postgres"), ("apus.read_time", ""), ("apus.read_staleness", "0"),
@@ -123,7 +128,7 @@ final class PooledSession: @unchecked Sendable {
     cancellation?.session = nil
     let wasCancelled = cancellation.take()?.isCancelled == true
     return before.take()?.end(in: session) == true && !isSpoiled && !wasCancelled && !isEnded
-      && prepared.count < Self.preparedMax
+      && prepared.count < Self.preparedMax && preparedBytes < Self.preparedBytesMax
   }
 
   // MARK: Statements
@@ -139,6 +144,7 @@ final class PooledSession: @unchecked Sendable {
     let name = "apus_api_\(prepared.count)"
     try await send(.parse(name: name, sql: sql, parameterTypes: []))
     prepared[ObjectIdentifier(owner)] = (name, owner)
+    preparedBytes += sql.utf8.count
     before = nil
     return name
   }

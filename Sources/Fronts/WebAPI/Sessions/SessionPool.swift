@@ -15,9 +15,10 @@ final class SessionPool: @unchecked Sendable {
   /// Requests with the same key may share a session.
   struct Key: Hashable {
     enum Use: Hashable {
-      case rest(schema: Int, isReadOnly: Bool, timeZone: String?)
+      case rest(schema: Int, isReadOnly: Bool, timeZone: String?, ofFunction: [RoutineTraits.Setting])
       case sql(database: [UInt8], options: [UInt8], hasToken: Bool)
-      case rowTests
+      /// For the tables of one owner.
+      case rowTests(owner: RoleID)
     }
 
     var role: RoleID

@@ -9,6 +9,8 @@ package struct Rights: Sendable {
   package let inherited: [RoleID]
   /// Set for a reader of an earlier time. Its memberships, and its privileges to read, then have to hold at that time too.
   package let past: PastRights?
+  /// Set for code that another role has written, and that this role has not called. Such code has only the privileges of both.
+  package var codeAuthor: RoleID?
   private let catalog: CatalogSnapshot
   private let database: String
 
@@ -80,9 +82,13 @@ package struct Rights: Sendable {
     other == role ? self : Rights(other, in: catalog, database: database)
   }
 
+  private var authorRights: Rights? { codeAuthor.map { Rights($0, in: catalog, database: database) } }
+
   package var attributes: RoleDescriptor { catalog.roleObject(role)?.role ?? RoleDescriptor() }
   /// Whether it may use replication slots, and so read the changes of all tables.
-  package var replicates: Bool { isSuperuser || attributes.replicates }
+  package var replicates: Bool {
+    (isSuperuser || attributes.replicates) && authorRights?.replicates != false
+  }
   package var managesRoles: Bool { isSuperuser || attributes.createsRoles }
 
   /// Whether it may change or drop a role that is no superuser.
@@ -101,6 +107,7 @@ package struct Rights: Sendable {
 
   /// Whether it may `SET ROLE` to another role, or give it an object.
   package func maySet(role other: RoleID) -> Bool {
+    if other != role, authorRights?.maySet(role: other) == false { return false }
     if let past { return past.now.maySet(role: other) }
     return isSuperuser || Self.roles(of: role, in: catalog, database, by: .setRole).contains(other)
   }
@@ -117,6 +124,13 @@ package struct Rights: Sendable {
 
   /// On the whole object, or on one of its columns.
   package func privileges(on object: TableDescriptor, column: UInt16? = nil) -> Privileges {
+    let own = ownPrivileges(on: object, column: column)
+    guard let author = authorRights, !author.owns(object) else { return own }
+    // This role's policies may show rows that those of the author hide.
+    return author.isLimited(byPoliciesOf: object) ? [] : own.intersection(author.privileges(on: object, column: column))
+  }
+
+  private func ownPrivileges(on object: TableDescriptor, column: UInt16?) -> Privileges {
     let all = object.accessClass.nameable
     if isSuperuser { return all }
     if let past { return past.privileges(on: object, column: column) }

@@ -7,7 +7,8 @@ import Values
 
 extension BindingContext {
   private var ownCasts: [(id: TableID, definition: CastDescriptor)] {
-    catalog.auxiliaries.compactMap { object in
+    if roles.isInRowTest { return [] }
+    return catalog.auxiliaries.compactMap { object in
       object.own.castDefinition.flatMap { knows(auxiliary: object.id) ? (object.id, $0) : nil }
     }
   }

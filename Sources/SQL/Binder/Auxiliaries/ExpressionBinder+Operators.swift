@@ -23,7 +23,7 @@ extension BindingContext {
   /// - Parameter name: `+`, `public.+`, or as stored SQL has it, `#16384.+`.
   fileprivate func ownOperators(named name: String) -> [Candidate] {
     let all = catalog.auxiliaries
-    if all.isEmpty { return [] }
+    if all.isEmpty || roles.isInRowTest { return [] }
     let parts = name.partsOfOperator
     return all.compactMap { object in
       guard object.own.name == parts.last, let definition = object.own.operatorDefinition else { return nil }

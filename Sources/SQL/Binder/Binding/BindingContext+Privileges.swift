@@ -36,6 +36,8 @@ package struct BindingRoles: Sendable {
   /// The tables whose policies are being bound, in the present statement or function.
   var enteredPolicies: [TableID] = []
   var isInPolicy = false
+  /// Set in the query that tests given rows, but not in its policies: no user has chosen a cast or an operator for it.
+  var isInRowTest = false
   /// In a read of the past, the time that the policy being bound speaks of. Nil outside of such a policy.
   var policyTime: PolicyTime?
   /// Whether the stored condition judges a row that is written, and so chooses none.

@@ -76,9 +76,9 @@ package struct SQLSessionFactory: SessionFactory {
   package var makesSubscribers = false
   /// Whether its sessions only watch the cluster (`SessionFacts.isObserver`).
   package var makesObservers = false
-  /// As `SessionFacts.servesBearers` and `testsGivenRows`.
+  /// As `SessionFacts.servesBearers` and `ownerOfGivenRows`.
   package var servesBearers = false
-  package var testsGivenRows = false
+  package var ownerOfGivenRows: RoleID?
   /// As `SessionFacts.expiringTable`.
   package var expiringTable: TableID?
 
@@ -191,7 +191,6 @@ package struct SQLSessionFactory: SessionFactory {
     facts.nodeStart = start
     (facts.isSubscriber, facts.isObserver) = (makesSubscribers, makesObservers)
     facts.servesBearers = servesBearers
-    facts.testsGivenRows = testsGivenRows
     facts.expiringTable = expiringTable
     try await admit(&facts, as: role, dataPlane)
     var given: [(name: String, value: String)] = []
@@ -213,12 +212,14 @@ package struct SQLSessionFactory: SessionFactory {
       principal.author != .client
       && dataPlane.catalog.bearersMayWriteCode(of: role.id, inDatabase: facts.record(ofDatabase: database))
     initial.start(under: isLeftByBearer ? .inherited : principal.token)
+    // The owner needs no right to connect, so the checks of the login come first.
+    facts.ownerOfGivenRows = ownerOfGivenRows
     // A session that tests rows lives on a query thread, and computes there.
-    let admission = (testsGivenRows ? nil : scheduler).map {
+    let admission = (facts.testsGivenRows ? nil : scheduler).map {
       SessionAdmission(to: facts.record(ofDatabase: database), by: $0, on: loop)
     }
     // The plans of Apus's own statements call functions in another way, those of expiry pass over policies, and given rows replace a table.
-    let hasOwnPlans = facts.author == .apus || testsGivenRows
+    let hasOwnPlans = facts.author == .apus || facts.testsGivenRows
     return SQLSession(
       dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial, facts: facts,
       registry: registry, sharedPlans: hasOwnPlans ? SharedPlans(bytesMax: 1 << 20) : sharedPlans, loop: loop,

@@ -8,6 +8,7 @@ import Values
 ///
 /// In a session with `testsGivenRows`, a table with this alias has the rows of parameter 1, under its own privileges and policies.
 /// The parameter is a `jsonb` array of rows, and a row is an array with the text of each visible column.
+/// The query uses no cast and no operator of a user, except where a policy names one.
 package enum GivenRows {
   package static let alias = "given rows"
   /// A further column, which numbers the rows from 1. No table can have a column of this name.
@@ -41,21 +42,29 @@ package enum GivenRows {
 extension StatementBinder {
   mutating func bindGivenRows(of relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope) {
     let table: TableDescriptor
-    switch try context.relation(relation) {
+    // The subscriber has named the table. Its owner may lack USAGE on the schema.
+    var ofSubscriber = context
+    ofSubscriber.facts.ownerOfGivenRows = nil
+    switch try ofSubscriber.relation(relation) {
     case .table(let object): table = object
     case .query(let object, _) where object.partition != nil: table = object
     case .query, .view: throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table")
+    }
+    guard table.access.owner == context.facts.ownerOfGivenRows else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "table \"\(table.name)\" has another owner than its session expects")
     }
     var scope = try Scope(table: table, alias: relation.alias, at: nil)
     scope = context.authorized(reading: scope, of: table)
     scope.columns.append(ScopeColumn(name: GivenRows.number, type: .int8, isHidden: false))
     scope.witness = nil
+    let rules = try context.rules(of: table, for: .select)
+    context.roles.isInRowTest = true
     let around = context
     // The role need not be allowed to name the types of the columns.
     context.beginStored([])
     let rows = try bindSelect(GivenRows.query(for: table))
     context = around
-    let rules = try context.rules(of: table, for: .select)
     return (.subquery(try barrier(over: .subquery(rows), rows.columns, by: rules)), scope)
   }
 }
