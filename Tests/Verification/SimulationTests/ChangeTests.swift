@@ -1,3 +1,4 @@
+import Catalog
 import Changes
 import Keys
 import Node
@@ -5,6 +6,7 @@ import Runtime
 import Schema
 import SessionState
 import Simulation
+import Tablet
 import TestSupport
 import Testing
 import Transactions
@@ -115,14 +117,67 @@ struct ChangeTests {
     #expect(try slot.changes() == ["insert 1", "truncate t"])
   }
 
-  @Test("a stream says that its history is gone where that went with a tablespace")
-  func goneWithTablespace() throws {
+  @Test("a slot keeps the rows of a dropped tablespace, and no longer", arguments: ["", "SPLIT AT VALUES ((5))"])
+  func keptBeyondTablespace(split: String) throws {
     let slot = try Slot(after: "CREATE TABLESPACE first WITH (survive = 'zone')")
-    try slot.run("CREATE TABLE t (k int PRIMARY KEY) TABLESPACE first; INSERT INTO t VALUES (1)")
+    try slot.run("CREATE TABLE t (k int PRIMARY KEY) TABLESPACE first \(split); INSERT INTO t VALUES (1)")
     try slot.run("DROP TABLE t")
     try slot.run("DROP TABLESPACE first", thenWait: 10)
-    #expect(try slot.changes() == [SQLError.snapshotTooOld.message])
+    #expect(try slot.changes() == ["insert 1"])
+    #expect(try slot.hasDroppedTablets())
+    try slot.drop(thenWait: 20)
+    #expect(try !slot.hasDroppedTablets())
   }
+
+  @Test("a stricter rule waits for a slot before it erases the catalog's history and an emptied table")
+  func keptBeyondRule() throws {
+    let slot = try Slot(after: "CREATE TABLE t (k int PRIMARY KEY)")
+    for sql in ["INSERT INTO t VALUES (1)", "TRUNCATE t", "CREATE TABLESPACE near WITH \(Self.firstZone)"] {
+      try slot.run(sql)
+    }
+    try slot.run("ALTER TABLE t SET TABLESPACE near", thenWait: 140)
+    #expect(try slot.changes() == ["insert 1", "truncate t"])
+    try slot.drop(thenWait: 10)
+    #expect(try !slot.hasMisplacedRows())
+  }
+
+  @Test("a late slot loses history only when a disk runs short", arguments: [false, true])
+  func lateSlot(isShort: Bool) throws {
+    let slot = try Slot(nodes: 1, after: "CREATE TABLE t (k int PRIMARY KEY)") {
+      $0.historyMicroseconds = 2_000_000
+      $0.historyHoldMicroseconds = 5_000_000
+    }
+    if isShort { slot.cluster.world.disk(of: 1).quotaBytes = 1 << 30 }
+    try slot.run("INSERT INTO t VALUES (1)")
+    try slot.run("DROP TABLE t", thenWait: 30)
+    #expect(try slot.changes() == [isShort ? SQLError.snapshotTooOld.message : "insert 1"])
+  }
+
+  @Test(
+    "statistics of confined tables that come one after the other, as those of a branch do, leave the catalog its history"
+  )
+  func keptBeyondStatistics() throws {
+    let tables = (1...12).map { "t\($0)" }
+    let slot = try Slot(nodes: 1, after: "ALTER TABLESPACE pg_default SET \(Self.firstZone)")
+    for table in tables {
+      try slot.run(
+        "CREATE TABLE \(table) (k int) PARTITION BY LIST (k); CREATE TABLE \(table)_all PARTITION OF \(table) DEFAULT")
+    }
+    try slot.drop(thenWait: 15)
+    let before = try slot.cluster.run(on: 1) { try await $0.gateway.timeForBackup() }
+    for table in tables {
+      try slot.run("ANALYZE \(table)")
+      slot.cluster.world.advance(nanoseconds: 300_000_000)
+    }
+    slot.cluster.advance(seconds: 10)
+    try slot.cluster.run(on: 1) { core in
+      var ranges = [CatalogRecord.definitions]
+      _ = try await core.gateway.export(firstOf: &ranges, since: nil, at: before)
+    }
+  }
+
+  private static let firstZone =
+    #"(replica_placement = '{"num_replicas": 1, "placement_blocks": [{"cloud": "sim", "region": "r", "zone": "z1", "min_num_replicas": 1}]}')"#
 
   @Test("a new column is not the dropped one of its name, also where the table is rewritten")
   func namesake() throws {
@@ -143,11 +198,12 @@ struct ChangeTests {
 
 /// A cluster with a slot that never moves.
 private struct Slot {
-  private let cluster: SimulatedCluster
+  let cluster: SimulatedCluster
   private let start: StreamPosition
 
-  init(nodes: Int = 3, after setup: String) throws {
+  init(nodes: Int = 3, after setup: String, tuning: @escaping (inout TabletSettings) -> Void = { _ in }) throws {
     cluster = SimulatedCluster(seed: 1, size: nodes)
+    cluster.tuneTablets = tuning
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
     start = try cluster.run(on: 1) { core in
@@ -169,6 +225,11 @@ private struct Slot {
   }
 
   var hasIngested: Bool { cluster.world.faults.probeCount("a run is ingested as a file") > 0 }
+
+  func hasDroppedTablets() throws -> Bool {
+    let catalog = try cluster.run(on: 1) { $0.catalog.current }
+    return !catalog.tablets.values.allSatisfy(catalog.isCurrent)
+  }
 
   func hasMisplacedRows() throws -> Bool { try cluster.run(on: 1) { !$0.catalog.current.misplacedRetired.isEmpty } }
 
