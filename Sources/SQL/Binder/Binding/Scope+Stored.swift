@@ -50,7 +50,9 @@ extension BindingContext {
     throws(SQLError) -> Scope
   {
     var scope = scope
-    let rowTypes = results.flatMap { type in shapes.fields(of: type)?.map { _ in type.composite } ?? [nil] }
+    let rowTypes = results.flatMap { type in
+      shapes.fields(of: type)?.map { _ in type.isOfSystemRows ? nil : type.composite } ?? [nil]
+    }
     for case (let position, let rowType?) in zip(scope.columns.indices, rowTypes) {
       scope.columns[position].field = (rowType, scope.columns[position].name)
     }

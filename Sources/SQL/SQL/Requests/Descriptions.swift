@@ -40,6 +40,7 @@ enum Descriptions {
   static func columns(of statement: CachedStatement, _ plan: BoundStatement, in session: isolated SQLSession)
     throws(SQLError) -> [ResultColumn]?
   {
+    if statement.updatesSettings(as: plan) { return nil }
     guard statement.kind == .other else { return plan.columns }
     switch statement.statement.syntax {
     case .fetch(let fetch) where !fetch.isMove: return try session.portals[fetch.cursor]?.columns?.formatted([.text])
@@ -48,5 +49,12 @@ enum Descriptions {
       return try session.plan(of: inner).columns
     default: return plan.columns
     }
+  }
+}
+
+extension CachedStatement {
+  /// Whether it is an `UPDATE pg_settings`, which runs as a query. As in PostgreSQL, only a simple query gets its rows.
+  func updatesSettings(as plan: BoundStatement) -> Bool {
+    if case .update = statement.syntax, case .select = plan.body { true } else { false }
   }
 }

@@ -91,6 +91,11 @@ final class PortalRun {
       portal.isDone = true
       rowCount = CommandTag.count(in: tag)
       return complete(tag, session)
+    case .rows(let cursor, _, .update, _) where !isOfQuery && execution.statement.updatesSettings(as: execution.bound):
+      return Wait { () throws(SQLError) in
+        while try await cursor.nextRows() != nil {}
+        return try self.take(.command(tag: CommandTag.update.tag(count: 0)), of: execution, session)
+      }
     case .rows(let cursor, let columns, let tagName, let count):
       // No other statement can come between the rows of a simple query.
       let reader = isOfQuery ? nil : session.transaction?.data

@@ -36,6 +36,7 @@ extension ClusterTests {
         "skipped_values", "guarded_conditions", "spilled_windows", "recursions", "early_ends",
         "kept_plans", "plans_by_values", "statistics_objects", "locking_cursors", "catalog_in_definitions",
         "wrong_estimates", "ciphers", "phonetic_codes", "extension_operators", "what_programs_install",
+        "comparisons_in_lists", "settings_in_statements", "system_rows",
       ])
     func script(_ name: String) throws { try Self.play(name, on: try Trial(schema: "feature_\(name)")) }
 
@@ -61,6 +62,20 @@ extension ClusterTests {
       try servers.prepare(["CREATE DATABASE \(name)"])
       defer { try? servers.prepare(["DROP DATABASE \(name)"]) }
       try Self.play(name, on: try Trial(schema: "feature", database: name))
+    }
+
+    @Test("CREATE TABLE AS takes a driver's parameters")
+    func parametersOfNewTable() throws {
+      let trial = try Trial(schema: "feature_parameters")
+      defer { trial.end() }
+      try trial.begin(with: [])
+      var creation = RandomQuery.Query(
+        text: "CREATE TABLE late AS SELECT n, $1::text FROM generate_series(1, 5) n WHERE n > $2", isOrdered: false)
+      creation.parameters = ["egg", "3"]
+      for query in [creation, RandomQuery.Query(text: "TABLE late", isOrdered: false)] {
+        let answers = trial.ask(query)
+        #expect(!answers.differ && !answers.reference.hasPrefix("ERROR"), "\(answers)")
+      }
     }
 
     static func play(_ name: String, on trial: Trial) throws {
