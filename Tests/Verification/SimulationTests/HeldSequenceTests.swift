@@ -1,6 +1,7 @@
 import Keys
 import Runtime
 import Simulation
+import Tablet
 import Testing
 
 @Suite("The values of a sequence")
@@ -11,7 +12,8 @@ struct HeldSequenceTests {
   private static let insert = "INSERT INTO posts (n) VALUES (0) RETURNING id"
 
   init() throws {
-    let cluster = try SimulatedCluster.withTable(seed: 2).0
+    // With the limits that a seed draws, a commit may take several requests.
+    let cluster = try SimulatedCluster.withTable(seed: 3) { $0 = TabletSettings() }.0
     self.cluster = cluster
     sessions = try cluster.members.map { try OpenSession(on: $0, of: cluster) }
     try sessions[0].run("CREATE TABLE posts (id bigserial PRIMARY KEY, n int8)")

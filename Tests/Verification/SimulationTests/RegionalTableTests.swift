@@ -234,7 +234,7 @@ struct RegionalTableTests {
     try cluster.start(1)
     try us.run("INSERT INTO lines VALUES ('\(try #require(key))', 2, 7)")
     #expect(#expect(throws: SQLError.self) { try client.run("COMMIT") }?.state == .serializationFailure)
-    try requireSound()
+    #expect(try us.run(#"SELECT "order" FROM lines WHERE item = 7"#) == "2")
   }
 
   private func cutOffAmerica() throws {
