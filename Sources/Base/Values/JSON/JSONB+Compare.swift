@@ -71,8 +71,15 @@ extension JSONB.View {
     case .null, .boolean, .string: return hasBytes(of: other)
     case .number: return number == other.number
     case .array:
-      for wanted in other.values where !hasElement(containing: wanted) { return false }
-      return true
+      guard min(count, other.count) > 64 else { return other.values.allSatisfy { hasElement(containing: $0) } }
+      // Long arrays find equal elements by their hashes, so that they do not take quadratic time.
+      func code(of value: Self) -> Int {
+        var hasher = Hasher()
+        value.hash(into: &hasher)
+        return hasher.finalize()
+      }
+      let known = Dictionary(values.lazy.map { (code(of: $0), $0) }) { first, _ in first }
+      return other.values.allSatisfy { known[code(of: $0)]?.contains($0) == true || hasElement(containing: $0) }
     case .object:
       var names = other.names
       for wanted in other.values {

@@ -32,6 +32,25 @@ extension ArrayValue {
     a.isNull || b.isNull ? a.isNull && b.isNull : Datum.compare(a, b, as: SQLType(elementType)) == 0
   }
 
+  /// Whether it has all of the other's elements, or any. No cancel stops this, so two long arrays must not take quadratic time.
+  fileprivate func contains(all isAll: Bool, of other: ArrayValue) -> Bool {
+    guard min(elements.count, other.elements.count) > 64 else {
+      return isAll ? other.elements.allSatisfy(contains) : other.elements.contains(where: contains)
+    }
+    if isAll, other.elements.contains(where: \.isNull) { return false }
+    let type = SQLType(elementType)
+    func sorted(_ values: [Datum]) -> [Datum] {
+      values.filter { !$0.isNull }.sorted { Datum.compare($0, $1, as: type) < 0 }
+    }
+    var rest = sorted(elements)[...]
+    for wanted in sorted(other.elements) {
+      rest = rest.drop { Datum.compare($0, wanted, as: type) < 0 }
+      let isFound = rest.first.map { Datum.compare($0, wanted, as: type) == 0 } ?? false
+      if isFound != isAll { return !isAll }
+    }
+    return isAll
+  }
+
   /// With other elements in the place of its own; of one dimension, there may be fewer.
   fileprivate func replacing(_ elements: [Datum]) -> ArrayValue {
     dimensions.count == 1
@@ -218,15 +237,15 @@ extension FunctionLibrary {
     }
     binary("arraycontains") { (a, b) throws(SQLError) in
       let (a, b) = (try a.array(), try b.array())
-      return .bool(b.elements.allSatisfy(a.contains))
+      return .bool(a.contains(all: true, of: b))
     }
     binary("arraycontained") { (a, b) throws(SQLError) in
       let (a, b) = (try a.array(), try b.array())
-      return .bool(a.elements.allSatisfy(b.contains))
+      return .bool(b.contains(all: true, of: a))
     }
     binary("arrayoverlap") { (a, b) throws(SQLError) in
       let (a, b) = (try a.array(), try b.array())
-      return .bool(b.elements.contains(where: a.contains))
+      return .bool(a.contains(all: false, of: b))
     }
   }
 }

@@ -37,8 +37,19 @@ extension FunctionLibrary {
     for (name, isAll) in [("jsonb_exists_any", false), ("jsonb_exists_all", true)] {
       binary(Routine(name: name)) { (a, b) throws(SQLError) in
         let document = try a.document()
-        for element in try b.array().elements where !element.isNull {
-          if document.has(try element.string()) != isAll { return .bool(!isAll) }
+        let names = try b.array().elements
+        // No cancel stops this, so many names must not each search a long array.
+        var strings: Set<ArraySlice<UInt8>>?
+        var claim = MemoryClaim()
+        if names.count > 64, document.root.kind == .array {
+          try claim.cover(growing: document.root.count * MemoryLayout<ArraySlice<UInt8>>.stride)
+          strings = Set(document.root.values.lazy.filter { $0.kind == .string }.map(\.utf8))
+        }
+        defer { claim.end() }
+        for element in names where !element.isNull {
+          let name = try element.string()
+          let isFound = strings?.contains(ArraySlice(name.utf8)) ?? document.has(name)
+          if isFound != isAll { return .bool(!isAll) }
         }
         return .bool(isAll)
       }

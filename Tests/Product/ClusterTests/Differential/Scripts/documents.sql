@@ -53,3 +53,6 @@ CREATE TABLE lists (small int[], large int8[], words text[])
 INSERT INTO lists VALUES ('{0,-1,63,64,-2147483648,2147483647,NULL,5}', '{9223372036854775807,1,-9223372036854775808,72057594037927936}', '{a,NULL,é}'), ('{{1,2},{3,5}}', '{NULL,1}', '{}'), ('{}', NULL, '{b}')
 SELECT *, small[5], 5 = ANY (small), 4 = ANY (small), 0 < ALL (small), 1 = ANY (large), NULL::int = ANY (small), 'a' <> ALL (words), small @> '{5}', small && '{NULL,3}', large <@ '{1,NULL}', words @> '{é}' FROM lists
 INSERT INTO lists (small) VALUES ('[2147483646:2147483646]={1}'::int[] || 1) -- fails
+
+-- Long operands of the tests for elements
+SELECT a @> b, a <@ b, a && b, to_jsonb(a) @> to_jsonb(b), to_jsonb(a) ?| b, to_jsonb(a) ?& b FROM (SELECT array_agg(g::text ORDER BY -g) AS a FROM generate_series(1, 200) g) l, (VALUES (1, 200, 1), (50, 150, 2), (150, 300, 3), (300, 400, 4), (50, 150, 5)) v (low, high, n), LATERAL (SELECT array_agg(CASE WHEN n < 5 OR g > low THEN g::text END) AS b FROM generate_series(low, high) g) r ORDER BY n
