@@ -51,8 +51,9 @@ def data_row(body: bytes) -> Row:
 
 
 class Session:
-    def __init__(self, port: int, database: str, timeout: float) -> None:
+    def __init__(self, port: int, database: str, timeout: float, user: str = "apus") -> None:
         self.port, self.database, self.timeout = port, database, timeout
+        self.user = user
         self.status = "I"  # as in ReadyForQuery: idle, in a transaction, or in a failed one
         self._connect()
 
@@ -64,7 +65,7 @@ class Session:
             raise Lost(f"port {self.port}: {error}") from error
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         # The regression files expect a zone with summer time.
-        parameters = f"user\0apus\0database\0{self.database}\0TimeZone\0America/Los_Angeles\0\0"
+        parameters = f"user\0{self.user}\0database\0{self.database}\0TimeZone\0America/Los_Angeles\0\0"
         self._send(message(b"", struct.pack("!i", 3 << 16) + parameters.encode()))
         if (answer := self.answer()).state:
             raise Lost(answer.message)

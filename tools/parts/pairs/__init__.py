@@ -1,0 +1,1 @@
+"""The table of pairs: one application in each layout, under each observer."""
