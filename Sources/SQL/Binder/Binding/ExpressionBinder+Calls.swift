@@ -101,7 +101,9 @@ extension ExpressionBinder {
 
   /// Whether the statement's `set_config`, or that of a function or a trigger, may change what the expression at hand gives: its role, time zone or styles.
   private var maySeeOtherSettings: Bool {
-    (context.sessionLog.setsBuiltIn || context.sessionAccess?.indirectChanges == .builtIn) && mayCallSession
+    // A condition has to choose keys, and the change by a function is only a possibility.
+    let followsFunctions = context.sessionAccess?.indirectChanges == .builtIn && !position.isInCondition
+    return (context.sessionLog.setsBuiltIn || followsFunctions) && mayCallSession
   }
 
   private var mayCallSession: Bool {

@@ -564,7 +564,8 @@ package struct ExpressionBinder {
     let before = mark
     let test = try membership(operand, elements, at: location)
     // The literals of a list take the operand's type, and those of an array do not. These types would compare them otherwise.
-    if case .inList(let value, _) = test, [.float4, .char, .citext].contains(value.type.kind) {
+    let value = if case .inList(let value, _) = test { value } else { test.operands.first ?? test }
+    if [.float4, .char, .citext].contains(value.type.kind) {
       try rewind(to: before)
       return try compared(name, operand, withEachOf: array, isAll: isAll, at: location)
     }

@@ -2,7 +2,6 @@ import Expressions
 import Keys
 import Plan
 import Schema
-import SessionState
 import Syntax
 import Values
 
@@ -11,16 +10,26 @@ import Values
 struct SettingChanges {
   enum Reach: Comparable, Sendable {
     case nothing
-    /// Settings of the application, such as `app.tenant`.
+    /// Settings that only `current_setting` reads, such as `app.tenant` or `lock_timeout`.
     case own
-    /// The role, the time zone, a style, or any other one.
+    /// Those on which other expressions depend.
     case builtIn
   }
 
   /// The words behind which a statement of SQL or PL/pgSQL begins.
   private static let openings: Set = [";", "begin", "then", "else", "loop"]
 
+  /// The settings on which expressions depend, also by the words that `SET` has for them.
+  private static let readByExpressions: Set = [
+    "all", "authorization", "bytea_output", "datestyle", "default_text_search_config", "extra_float_digits",
+    "intervalstyle", "pg_trgm", "role", "schema", "search_path", "session", "session_authorization", "time", "timezone",
+  ]
+
+  /// The binder runs on the session's loop. Where the functions have more text than this, it assumes a change.
+  private static let readBytesMax = 128 << 10
+
   private let context: BindingContext
+  private var readBytes = 0
   private var reach = Reach.nothing
   private var seen: Set<TableID> = []
   private var waiting: [TableID] = []
@@ -31,6 +40,8 @@ struct SettingChanges {
     for table in tables { search.addFunctions(of: table, withAfterTriggers: false) }
     while search.reach < .builtIn, let id = search.waiting.popLast() {
       guard search.seen.insert(id).inserted, let function = context.catalog.tables[id]?.function else { continue }
+      search.readBytes += function.body.utf8.count
+      if search.readBytes > readBytesMax { return .builtIn }
       search.read(function.body)
     }
     return search.reach
@@ -47,8 +58,10 @@ struct SettingChanges {
     }
   }
 
-  /// - Parameter isDynamic: whether the text is a string that `EXECUTE` may run.
-  private mutating func read(_ text: String, isDynamic: Bool = false) {
+  /// - Parameters:
+  ///   - isDynamic: whether the text is a string that `EXECUTE` may run.
+  ///   - continues: whether it is appended to another string, as the `SET` clause of an `UPDATE` may be.
+  private mutating func read(_ text: String, isDynamic: Bool = false, continues: Bool = false) {
     let bytes = Array(text.utf8)
     let tokens = Lexer.tokens(of: bytes)
     let words = tokens.map { token in
@@ -59,15 +72,13 @@ struct SettingChanges {
     let readsStrings = !isDynamic && words.contains("execute")
     for (place, own) in words.enumerated() {
       if tokens[place].kind == .string {
-        if readsStrings { read(Self.content(ofString: own), isDynamic: true) }
+        if readsStrings { read(Self.content(ofString: own), isDynamic: true, continues: word(place - 1) == "||") }
       } else if own == "set_config", word(place + 1) == "(" {
         let isLiteral = tokens.dropFirst(place + 2).first?.kind == .string
         note(setting: isLiteral ? Self.content(ofString: word(place + 2)) : "")
-      } else if own == "set" || own == "reset", place == 0 || Self.openings.contains(word(place - 1)) {
+      } else if own == "set" || own == "reset", place == 0 && !continues || Self.openings.contains(word(place - 1)) {
         let name = place + (["local", "session"].contains(word(place + 1)) ? 2 : 1)
-        if word(name) != "constraints" {
-          note(setting: word(name) + (word(name + 1) == "." ? "." + word(name + 2) : ""))
-        }
+        if word(name) != "constraints" { note(setting: word(name)) }
       } else if ["into", "update", "from"].contains(own) {
         let isQualified = word(place + 2) == "."
         let name = RelationSyntax(
@@ -82,8 +93,10 @@ struct SettingChanges {
     }
   }
 
+  /// - Parameter name: it begins with no letter where it is computed.
   private mutating func note(setting name: String) {
-    reach = max(reach, name.contains(".") && !Settings.isBuiltIn(name) ? .own : .builtIn)
+    let first = String(name.prefix { $0.isLetter || $0 == "_" }).lowercased()
+    reach = max(reach, first.isEmpty || Self.readByExpressions.contains(first) ? .builtIn : .own)
   }
 
   /// Without its quotes, whichever kind they are.

@@ -11,6 +11,14 @@ struct ValueQueryPlanner {
   /// What the collation of a user has for its id in a coded query, which holds the whole definition.
   fileprivate static let namelessCollationOID: UInt32 = 1 << 28
 
+  /// What is left for a query and all of its subqueries, in coded bytes. Each reference to a table of WITH is planned again, so
+  /// a short text can stand for a query of any size.
+  private final class Budget {
+    static let bytesPerPlan = 4_096
+    var bytes = 16 << 20
+  }
+
+  private let budget: Budget
   private let outer: [OuterValue]
   private let parameters: [Int]
   private var stages: [ValueQuery.Stage] = []
@@ -18,7 +26,9 @@ struct ValueQueryPlanner {
   private var isPossible = true
 
   /// - Returns: nil for any other query, and where its value depends on more than its inputs and on settings.
-  static func expression(of subquery: BoundSubquery) -> Expression? {
+  static func expression(of subquery: BoundSubquery) -> Expression? { expression(of: subquery, within: Budget()) }
+
+  private static func expression(of subquery: BoundSubquery, within budget: Budget) -> Expression? {
     let result: ValueQuery.Result
     switch subquery.kind {
     case .scalar: result = .scalar
@@ -26,14 +36,17 @@ struct ValueQueryPlanner {
     case .array where subquery.query.columns.first?.type.kind.element == nil: result = .array
     case .array, .quantified, .call: return nil
     }
-    var planner = ValueQueryPlanner(outer: subquery.outer)
+    var planner = ValueQueryPlanner(outer: subquery.outer, budget)
     planner.add(subquery.query)
     guard planner.isPossible else { return nil }
-    return ValueQuery.expression(
+    let query = ValueQuery.expression(
       planner.stages, yielding: result, subquery.type, inputs: subquery.outer.map(\.value), isStable: planner.isStable)
+    if case .constant(.bytes(let coded), _)? = query.operands.first { budget.bytes -= coded.count }
+    return budget.bytes < 0 ? nil : query
   }
 
-  private init(outer: [OuterValue]) {
+  private init(outer: [OuterValue], _ budget: Budget) {
+    self.budget = budget
     self.outer = outer
     parameters = outer.map(\.parameter)
   }
@@ -51,15 +64,20 @@ struct ValueQueryPlanner {
   }
 
   private mutating func add(_ plan: SelectPlan) {
-    guard plan.windows.isEmpty, plan.distinctOn.isEmpty, plan.groupingSets == nil, plan.offset == nil, !plan.hasTies,
+    budget.bytes -= Budget.bytesPerPlan
+    guard budget.bytes >= 0, plan.windows.isEmpty, plan.distinctOn.isEmpty, plan.groupingSets == nil,
+      plan.offset == nil, !plan.hasTies,
       !plan.isSingleRow, !plan.sets.contains(where: \.isInKey)
     else { return isPossible = false }
     var values: [Expression?] = []
     for subquery in plan.subqueries {
-      values.append(Self.expression(of: passingInputs(to: subquery).mappingInputs { $0.putting(values) }))
+      let inner = passingInputs(to: subquery).mappingInputs { $0.putting(values) }
+      values.append(Self.expression(of: inner, within: budget))
+      if budget.bytes < 0 { return isPossible = false }
     }
     var types = plan.source.types
     addSource(plan.source, values)
+    guard isPossible else { return }
     var filter = plan.filter.map { settled($0, values) }
     if case .grouped(let keys, _, let having, _) = plan.shape,
       case .grouped(let own, let aggregates, _, _) = plan.shape.mappingInputs({ settled($0, values) })

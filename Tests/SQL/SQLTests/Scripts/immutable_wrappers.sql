@@ -40,3 +40,8 @@ CREATE INDEX ON visits ((page || yb_server_region()));
 ERROR: 42P17: functions in index expression must be marked IMMUTABLE
 POSITION: 31
 
+# Each table of WITH doubles this query, so it is refused before it is written out.
+DO $$ BEGIN EXECUTE format('CREATE FUNCTION doubled(n int) RETURNS int LANGUAGE sql IMMUTABLE AS %L', (SELECT 'WITH a0 AS (SELECT n AS v), ' || string_agg(format('a%s AS (SELECT (SELECT v FROM a%s) + (SELECT v FROM a%2$s) AS v)', i, i - 1), ', ' ORDER BY i) || ' SELECT v FROM a40' FROM generate_series(1, 40) i)); BEGIN CREATE INDEX ON visits (doubled(length(page))); RAISE 'accepted'; EXCEPTION WHEN feature_not_supported THEN NULL; END; END $$;
+----
+DO
+

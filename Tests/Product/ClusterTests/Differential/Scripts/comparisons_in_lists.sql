@@ -13,3 +13,4 @@ ALTER TABLE rings ADD CONSTRAINT other CHECK (20000001 NOT IN (serial, mass)), A
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'rings'::regclass AND contype = 'c'
 -- The literals of an array do not take the type of the operand.
 SELECT id, mass = ANY (ARRAY[0.1, 0.2]), mass IN (0.1, 0.2), mass <> ALL (ARRAY[0.1, 2]), code = ANY (ARRAY['ab ', 'x']), code IN ('ab ', 'x') FROM rings
+SELECT id, mass = ANY (ARRAY[0.1]), code = ANY (ARRAY['ab ']), code <> ALL (ARRAY['ab ']), code IN ('ab ') FROM rings

@@ -24,5 +24,11 @@ SET queue.last = 'none'
 INSERT INTO queue SELECT generate_series(1, 3) RETURNING *
 CREATE FUNCTION sit(id int) RETURNS int LANGUAGE sql AS 'INSERT INTO seats (id) VALUES (id) RETURNING id'
 SELECT sit(n), current_user = 'usher', to_timestamp(0)::text FROM generate_series(9, 10) n
+-- A condition keeps its index.
+CREATE TABLE visits (at timestamptz PRIMARY KEY, note text)
+CREATE FUNCTION leave() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM travel('UTC'); RETURN coalesce(NEW, OLD); END $$
+CREATE TRIGGER leave BEFORE UPDATE OR DELETE ON visits FOR EACH ROW EXECUTE FUNCTION leave()
+CREATE FUNCTION plan_of(query text) RETURNS text LANGUAGE plpgsql SET enable_seqscan = off AS $$ DECLARE plan text; BEGIN EXECUTE 'EXPLAIN (FORMAT JSON) ' || query INTO plan; RETURN plan; END $$
+SELECT plan_of(change || ' WHERE at < now() - make_interval(days => 1)') ~ 'Index Cond' FROM unnest(ARRAY['DELETE FROM visits', 'UPDATE visits SET note = now()::text']) change
 DROP OWNED BY usher
 DROP ROLE usher
