@@ -59,6 +59,11 @@ package struct NodeDrain {
         let reason =
           "No other node may have them. Tablespace \"\(name ?? TablespaceDescriptor.clusterName)\": \(obstacle)."
         if !reasons.contains(reason) { reasons.append(reason) }
+        let hasOnlyDroppedRows = !catalog.holdsRows(tablet) && !catalog.retiredKeys(inShared: tablet).isEmpty
+        if hasOnlyDroppedRows, !catalog.streamedDatabases.isEmpty {
+          waits["only rows of dropped tables, kept until replication slots have read them", default: []].append(
+            tablet.id.rawValue)
+        }
       } else {
         waits[wait(of: tablet), default: []].append(tablet.id.rawValue)
       }
@@ -81,7 +86,8 @@ package struct NodeDrain {
     }
     if tablet.isMerged { return "without keys, kept for two minutes to answer repeated requests" }
     guard catalog.isCurrent(tablet) else {
-      return "of a dropped or emptied table, kept until earlier transactions have ended"
+      return
+        "of a dropped or emptied table, kept until earlier transactions have ended and replication slots have read it"
     }
     if let copy = tablet.replicas.first(where: \.isJoining) { return "being copied to node \(copy.node.rawValue)" }
     return tablet.split == nil ? "next to move" : "a split or a merge has to end first"

@@ -61,9 +61,9 @@ extension SQLError {
   /// Whether its message names only objects, limits or the statement's own words. Its detail may still have values.
   fileprivate var hasMessageWithoutValues: Bool {
     if isRaised { return false }
-    if state == .insufficientPrivilege { return true }
     // A function may have built its statement from values.
     if state.code.hasPrefix("42") { return position != nil && context == nil }
-    return ["08", "23", "25", "28", "40", "53", "54", "55", "57"].contains(state.code.prefix(2))
+    // Other classes may name a role or an object that a row's value has chosen.
+    return ["08", "23", "25", "40", "53", "57"].contains(state.code.prefix(2))
   }
 }

@@ -134,15 +134,17 @@ struct ConfinementTests {
     try run(
       on: 1, "CREATE EXTENSION pg_cron", "SELECT cron.schedule('cast', '1 second', 'SELECT v::int FROM born')",
       "SELECT cron.schedule('raise', '1 second', 'DO $$ BEGIN RAISE ''%'', min(v) FROM born; END $$')",
+      "CREATE SEQUENCE chosen; CREATE TABLE counters (name text) TABLESPACE only_c; INSERT INTO counters VALUES ('chosen')",
+      "SELECT cron.schedule('name', '1 second', 'SELECT currval(name::regclass) FROM counters')",
       "SELECT cron.schedule('typo', '1 second', 'TABLE bron')")
     let client = try PostgresConnection(cluster.targets[0])
     let messages =
       "SELECT DISTINCT ON (jobid) return_message FROM cron.job_run_details WHERE status = 'failed' ORDER BY jobid"
-    try Wait.until("each job has failed") { try client.execute(messages).rows.count == 3 }
+    try Wait.until("each job has failed") { try client.execute(messages).rows.count == 4 }
     #expect(
       try client.execute(messages).rows == [
         ["ERROR:  error 22P02, whose message is withheld"], ["ERROR:  error P0001, whose message is withheld"],
-        [#"ERROR:  relation "bron" does not exist"#],
+        ["ERROR:  error 55000, whose message is withheld"], [#"ERROR:  relation "bron" does not exist"#],
       ])
     try client.execute("SELECT cron.unschedule(jobid) FROM cron.job")
     #expect(try files(with: "born", on: 1, 2) == [])
@@ -174,7 +176,7 @@ struct ConfinementTests {
     let many = #expect(throws: PostgresError.self) {
       try run(on: 1, "BEGIN; SET CONSTRAINTS ALL DEFERRED; \(letters("504, 2000", to: 4))")
     }
-    #expect(many?.report.contains("Insert the parents first") == true)
+    #expect(many?.report.contains("come before their parents") == true)
     #expect(try files(with: "early", on: 1, 2) == [])
   }
 

@@ -81,13 +81,16 @@ struct RowPlacer {
     return !key.values(in: new).contains(where: \.isNull)
   }
 
-  /// - Throws: 23503 where the row could reach a disk before its parent comes.
+  /// - Throws: 54000 where the row could reach a disk before its parent comes, or 23503 if no parent can come.
   private func count(early row: Row, _ keys: ReferencedKeys) throws(SQLError) {
     statement.deferred.scattered.earlyBytes += row.sizeEstimate + (1 + table.indexes.count) * Self.bytesPerWrite
     guard statement.deferred.scattered.earlyBytes > Self.earlyBytesMax else { return }
-    var error = keys.missing(for: row)
-    error.hint =
-      "Insert the parents first. The region of a row is not known before, and only few rows can wait for that."
-    throw error
+    guard key?.deferral.isDeferrable == true || statement.hasParts || settings.isReplica else {
+      throw keys.missing(for: row)
+    }
+    throw SQLError(
+      .programLimitExceeded, "too many rows of table \"\(table.name)\" come before their parents",
+      detail: "The region of such a row is not known, and it must not reach a disk meanwhile.",
+      hint: "Insert the parents first.")
   }
 }
