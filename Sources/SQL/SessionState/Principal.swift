@@ -70,15 +70,6 @@ extension CatalogSnapshot {
 }
 
 extension SessionFacts {
-  package init(of principal: Principal, role: RoleID, database: String, processID: Int32) {
-    self.init(user: principal.user, database: database, processID: processID)
-    author = principal.author
-    loginRole = role
-  }
-
-  /// For work of the node that belongs to no session.
-  package init(ofNodeIn database: String) { self.init(of: .node, role: .superuser, database: database, processID: 0) }
-
   /// Whether the running code has `TokenLimits`: its session has them, or it runs as a role whose code a bearer may have written.
   /// - Parameter function: that of an inlined function, which the settings do not know.
   package func hasTokenLimits(

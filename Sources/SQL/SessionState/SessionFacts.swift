@@ -4,7 +4,7 @@ import Values
 
 /// What does not change while a session lives.
 package struct SessionFacts: Sendable {
-  package var user: String
+  package let user: String
   package var database: String
   package var processID: Int32
   /// All names under which the cluster's own database is known.
@@ -12,7 +12,7 @@ package struct SessionFacts: Sendable {
   /// When its node began to serve: microseconds since the Unix epoch.
   package var nodeStart: UInt64 = 0
   /// The role that `user` stood for at the login.
-  package var loginRole = RoleID.superuser
+  package let loginRole: RoleID
   /// That of its database, which never changes.
   package var locale = DatabaseLocale()
   /// That of its database at the login.
@@ -21,7 +21,7 @@ package struct SessionFacts: Sendable {
   package var isForReplication = false
   /// Whether it applies the changes of a subscription.
   package var isSubscriber = false
-  package var author = StatementAuthor.client
+  package var author: StatementAuthor
   /// The table or partition whose expired rows the session deletes. Its policies hide none of them from its owner.
   package var expiringTable: TableID?
   /// Whether it only watches the cluster. Such a session is in no list of sessions, and its statements in no statistics.
@@ -35,14 +35,17 @@ package struct SessionFacts: Sendable {
   /// Set where it stands in for sessions of another node. Its process id then tells only that node.
   package var gatewayNeed: GatewayNeed?
 
-  package init(user: String, database: String, processID: Int32, clusterDatabases: [String] = [], nodeStart: UInt64 = 0)
-  {
-    self.user = user
+  /// The limits of the principal's token go into the session's settings, with which they also reach other nodes.
+  package init(of principal: Principal, role: RoleID, database: String, processID: Int32) {
+    user = principal.user
+    author = principal.author
+    loginRole = role
     self.database = database
     self.processID = processID
-    self.clusterDatabases = clusterDatabases
-    self.nodeStart = nodeStart
   }
+
+  /// For work of the node that belongs to no session.
+  package init(ofNodeIn database: String) { self.init(of: .node, role: .superuser, database: database, processID: 0) }
 }
 
 /// What the server says it is: clients choose their SQL by it.
