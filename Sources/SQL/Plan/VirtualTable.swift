@@ -79,6 +79,9 @@ package struct VirtualTables: Sendable {
     }
 
     package var rights: Rights { facts.rights(of: settings.role, in: catalogOfRights) }
+
+    /// An object with its present owner and grants. These decide on the values that a view shows as they are now.
+    package func present(_ object: TableDescriptor) -> TableDescriptor? { catalogOfRights.tables[object.id] }
   }
 
   /// The objects that rows are needed about.

@@ -43,7 +43,7 @@ package struct DumpedSharding {
       for table in input.catalog.sortedTables where !table.isDivided && !table.isMaterializedView {
         let statements = DumpedSharding(
           table: table, catalog: input.catalog,
-          showsValues: rights.owns(table) && !rights.isLimited(byPoliciesOf: table)
+          showsValues: input.present(table).map { rights.owns($0) && !rights.isLimited(byPoliciesOf: $0) } == true
         )
         .statements
         if statements.isEmpty { continue }

@@ -144,7 +144,8 @@ package enum ServerCatalog {
       let rights = input.rights
       for place in rows.indices {
         guard case .text(let schema) = rows[place][0], case .text(let name) = rows[place][1],
-          let object = input.catalog.relation(schema: schema, name: name), rights.has([.usage, .select], on: object),
+          let object = input.catalog.relation(schema: schema, name: name).flatMap(input.present),
+          rights.has([.usage, .select], on: object),
           let position = try? await input.dataPlane.position(of: object.id, in: nil), position.isCalled
         else { continue }
         rows[place][rows[place].count - 1] = .int8(position.value)

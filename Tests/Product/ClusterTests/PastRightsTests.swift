@@ -113,6 +113,16 @@ extension ClusterTests {
       #expect(try answer(to: "SELECT secret FROM pr.t AS OF SYSTEM TIME \(time)", in: ann) == "42501")
     }
 
+    @Test("also for the last value of a sequence, which is always the present one")
+    func sequenceValue() throws {
+      try admin.execute("CREATE SEQUENCE pr.s; GRANT SELECT ON pr.s TO pr_ann; SELECT nextval('pr.s')")
+      let query = "SELECT last_value FROM pg_sequences WHERE schemaname = 'pr'"
+      let past = "BEGIN AS OF SYSTEM TIME \(try moment()); \(query)"
+      #expect(try answer(to: past, in: try connect()) != "")
+      try admin.execute("REVOKE SELECT ON pr.s FROM pr_ann")
+      #expect(try answer(to: past, in: try connect()) == "")
+    }
+
     @Test("also for a large object")
     func largeObject() throws {
       let id = try #require(try admin.execute("SELECT lo_from_bytea(0, 'a')").rows[0][0])

@@ -149,6 +149,7 @@ struct LargeObjectCall {
 
   /// The grants of an object are in its row. So a reader of the past has those of that time, and has to ask for today's.
   private func require(_ wanted: Privileges, on object: LargeObject) async throws(SQLError) {
+    if let author = rights.codeAuthor { try object.require(wanted, of: rights.of(author)) }
     try object.require(wanted, of: rights.past?.then ?? rights)
     let now = rights.past?.now ?? rights
     guard data.options.chosenTime != nil, !now.isSuperuser else { return }
