@@ -6,7 +6,7 @@ package final class PastCatalog: Sendable {
   /// Only its objects are of that time.
   package let catalog: CatalogSnapshot
   /// False where the replica's history does not reach back so far. The catalog then lacks the objects that have changed since, and has
-  /// such roles without their attributes and memberships.
+  /// such roles without their attributes and memberships, and such databases and the schema `public` without their grants.
   package let isComplete: Bool
   /// The objects that have changed since, by id.
   private let changed: [TableID]
@@ -95,7 +95,10 @@ extension CatalogSnapshot {
     for (id, revision) in revisions.objects where revision.time > time {
       guard var object = tables[id], !object.isOfSession else { continue }
       if object.role != nil { object.role = RoleDescriptor() }
-      states.updateValue(object.role == nil ? nil : object, forKey: id)
+      // A catalog that lacks one of these takes it to have the standard grants.
+      let hasDefault = object.database != nil || id == TableDescriptor.publicSchema.id
+      if hasDefault { object.access = ObjectAccess(owner: .superuser, grants: []) }
+      states.updateValue(object.role != nil || hasDefault ? object : nil, forKey: id)
     }
     return states
   }

@@ -23,4 +23,26 @@ struct ObjectHistoryTests {
       #expect(past.catalog.tables[table.id]?.version == (isKept ? time : nil))
     }
   }
+
+  @Test("opens no earlier rows to a new owner where it does not reach back", arguments: [true, false])
+  func newOwner(isKept: Bool) {
+    let role = TableDescriptor(.role(RoleDescriptor()), id: TableID(20_000), name: "heir")
+    let former = Make.table([.int4])
+    var table = former
+    table.access = ObjectAccess(owner: role.id)
+    let transfer = HybridTime(microseconds: 10)
+    var revisions = Revisions()
+    revisions.note(.init(version: 1, time: transfer), of: table.id, isRemoval: false)
+    revisions.history = ObjectHistory(start: isKept ? .zero : transfer)
+    revisions.history.note(from: former, to: table, at: transfer, version: 1)
+    let catalog = CatalogSnapshot(
+      version: 1, tables: ObjectTable([role, table]), tablets: [:], nodes: [:], revisions: revisions)
+    func reads(_ reader: RoleID, asOf microseconds: UInt64) -> Bool {
+      let view = catalog.reading(catalog, asOf: HybridTime(microseconds: microseconds))
+      return Rights(reader, in: view, database: DatabaseDescriptor.ownName).has(.select, on: table)
+    }
+    #expect(!reads(role.id, asOf: 9))
+    #expect(reads(role.id, asOf: 10))
+    #expect(reads(.superuser, asOf: 9))
+  }
 }

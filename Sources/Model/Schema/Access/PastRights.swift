@@ -20,10 +20,17 @@ package final class PastRights: Sendable {
   }
 
   /// Whether a test of rights holds at both times. It finds the earlier object by its id, since a name may have passed to another one.
-  /// Of an object that did not exist, or whose past is not known, only the owner passes.
+  /// Of an object that did not exist, only the owner passes. Where its past is not known, only a superuser does: the object may have had
+  /// another owner, and any role can make enough changes to displace the history.
   package func allows(_ object: TableDescriptor, _ test: (Rights, TableDescriptor) -> Bool) -> Bool {
     guard test(now, object) else { return false }
-    guard let former = past.catalog.tables[object.id] else { return then.owns(object) }
+    guard let former = past.catalog.tables[object.id] else {
+      return past.isComplete || present.isAsCreated(object.id) ? then.owns(object) : then.isSuperuser
+    }
+    // A child whose past is not known may have joined since.
+    if !past.isComplete, present.descendants(of: object.id).contains(where: { past.catalog.tables[$0.id] == nil }) {
+      return then.isSuperuser
+    }
     // A grant on code that runs as its owner is a grant on the code of that time.
     if object.lendsRights, past.changedCode.contains(object.id), !then.owns(object) { return false }
     return test(then, former) && couldName(former, whichIs: object)
@@ -81,7 +88,7 @@ package final class PastRights: Sendable {
     guard !object.isOfSession, let schema = present.schema(named: object.schema), now.has(.usage, on: schema) else {
       return true
     }
-    return past.catalog.schema(named: former.schema).map { then.has(.usage, on: $0) } ?? then.owns(schema)
+    return past.catalog.schema(named: former.schema).map { then.has(.usage, on: $0) } ?? then.isSuperuser
   }
 }
 
