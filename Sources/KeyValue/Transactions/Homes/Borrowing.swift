@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Operations
+import Runtime
 import Schema
 import Synchronization
 import Tablet
@@ -52,9 +53,21 @@ final class Borrowing: Sendable {
   func noteWait() { state.withLock { $0.hasWaited = true } }
 
   /// The gateway runs the statement again, and should get the same values.
-  func giveBackHeldValues(to home: Gateway) {
-    for (sequence, values) in state.withLock({ $0.held }) {
+  func giveBackHeldValues(through home: Gateway) async {
+    let router = home.router
+    for (sequence, values) in state.withLock({ $0.held }).sorted(by: { $0.key < $1.key }) {
       home.giveBack(values[...], of: sequence, takenSince: loan.catalogVersion)
+      guard let holder = home.catalog.sequenceHolder(sequence)?.tablet.flatMap(router.knownLeader),
+        holder != router.node
+      else { continue }
+      // The holder tells copies by this number, and the loans of two gateways may have the same ids.
+      let request = ValuesRequest(
+        number: router.runtime.random.next(), sequence: sequence, count: 0, unused: values,
+        catalogVersion: loan.catalogVersion)
+      // Without an answer the values may stay a gap.
+      _ = await router.remote(holder, .homeValues, request.encoded(), timeout: router.settings.attemptNanoseconds) {
+        try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readValues() }
+      }
     }
   }
 
@@ -111,9 +124,9 @@ extension SequenceUser {
   static let ofHome = SequenceUser(transaction: nil, lockTimeoutMilliseconds: 1, deadline: nil)
 }
 
-/// A home asks the gateway of its statement for more values of a sequence.
+/// A home asks the gateway of its statement for more values of a sequence, or gives unused ones back to their holder.
 package struct ValuesRequest {
-  /// One of the loan's request ids.
+  /// One of the loan's request ids; for a holder, a random one.
   var number: UInt64
   var sequence: TableID
   var count: Int

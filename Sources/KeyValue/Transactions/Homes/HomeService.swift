@@ -66,7 +66,7 @@ final class HomeService: Sendable {
       let reply = await run(loan.bytes, transaction, tablets.hosts.firstIndex { $0 === host } ?? 0)
       return await Self.finish(transaction, borrowing.isDeclined ? nil : reply, of: loan)
     }
-    if case .done(let returned) = answer, returned.bytes == nil { borrowing.giveBackHeldValues(to: gateway) }
+    if case .done(let returned) = answer, returned.bytes == nil { await borrowing.giveBackHeldValues(through: gateway) }
     return answer.map { given in
       var returned = given
       returned.lastRead = transaction.snapshotTime
