@@ -59,7 +59,8 @@ package final class SessionNames: ObjectNames.Source {
     guard isComment || function == "format_type" || function.hasPrefix("pg_get_") && function != "pg_get_userbyid",
       let value = try? namesOfSnapshot?.value(of: function, arguments)
     else { return nil }
-    if case .text("???") = value { return nil }
+    // An enumeration, a range or an extension's type that a catalog lacks keeps its mark, `"#16384"`.
+    if function == "format_type", case .text(let name) = value, name == "???" || name.contains("#") { return nil }
     return value.isNull && !isComment ? nil : value
   }
 }

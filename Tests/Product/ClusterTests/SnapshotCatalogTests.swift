@@ -43,6 +43,9 @@ extension ClusterTests {
       #expect(try reader.execute(Self.definitions).rows == before)
       // Statements are bound to the newest definitions, as in PostgreSQL.
       #expect(try reader.execute("SELECT count(later) FROM sc.t").rows == [["0"]])
+      try migrator.execute("CREATE TYPE sc.mood AS ENUM ('calm')")
+      let types = "SELECT format_type('sc.mood'::regtype, NULL), format_type('sc.mood[]'::regtype, -1)"
+      #expect(try reader.execute(types).rows == [["sc.mood", "sc.mood[]"]])
       try reader.execute("COMMIT")
       #expect(try reader.execute(Self.definitions).rows != before)
     }
