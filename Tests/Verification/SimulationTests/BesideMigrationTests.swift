@@ -49,4 +49,14 @@ struct BesideMigrationTests {
     try migrator.run(change)
     #expect(try total() == "100")
   }
+
+  @Test("fail where they have sent rows, and their STABLE function meets a truncated table")
+  func stableFunctionAfterRows() throws {
+    // The cursor computes its last row only when that is fetched.
+    let rows = "SELECT CASE g WHEN 20000 THEN saved(g::text) ELSE g END FROM generate_series(1, 20000) g"
+    #expect(try client.run("BEGIN; DECLARE c CURSOR FOR \(rows); FETCH c") == "1")
+    try migrator.run("TRUNCATE t; INSERT INTO t VALUES (1, 'a', 40)")
+    let error = #expect(throws: SQLError.self) { try client.run("FETCH ALL c") }
+    #expect(error?.state == .serializationFailure)
+  }
 }
