@@ -99,7 +99,8 @@ private struct Counter {
       return move(to: isInside ? .after(used) : .before(unused.first), first: unused.first, count: 0)
     }
     if request.count == 0 { return report(position) }
-    let count = max(request.count, sequence.cache ?? SequenceDescriptor.cacheStandard, 1)
+    let cache = sequence.isShort ? catalog.cache(of: object) : sequence.cache ?? SequenceDescriptor.cacheStandard
+    let count = max(request.count, cache, 1)
     guard let taken = sequence.values(from: position, count: count) else {
       return .failed(sequence.ended(object.name))
     }
@@ -118,6 +119,9 @@ private struct Counter {
 }
 
 extension SequenceDescriptor {
+  /// Whether a lost range would be a large part of its values. Its holder then takes only those that it hands out.
+  package var isShort: Bool { UInt64(bitPattern: maximum &- minimum) / increment.magnitude < 10_000 }
+
   /// Why there are no more values.
   package func ended(_ name: String) -> SQLError {
     let end = increment > 0 ? ("maximum", maximum) : ("minimum", minimum)

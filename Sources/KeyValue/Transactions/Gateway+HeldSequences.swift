@@ -94,7 +94,8 @@ extension Gateway {
     defer { sequences.endFetching(counter, hasFailed: false) }
     if stock.tenure == tenure {
       guard stock.isEmpty else { return }
-      let size = max(count, sequences.rangeSize(of: counter), SequenceDescriptor.cacheStandard)
+      let isShort = catalog.counting(counter.sequence)?.sequence?.isShort == true
+      let size = isShort ? count : max(count, sequences.rangeSize(of: counter), SequenceDescriptor.cacheStandard)
       return try await fetch(size, of: counter, during: tenure, deadline: deadline)
     }
     // A change of the catalog may have given the sequence to another tablet for a while. This node's replica would show its range.

@@ -17,7 +17,7 @@ package final class SequenceHolder: Sendable {
       && TemporarySchema.processID(of: sequence.schema) == nil
     // The loss of one tablespace must not stop the tables of another.
     let tables = isHeld && !catalog.isSpread(sequence) ? catalog.tables(using: sequence) : []
-    let first = Set(tables.map(\.tablespace)).count == 1 ? tables.first : nil
+    let first = Set(tables.map(\.tablespace)).count == 1 ? tables.first { !catalog.spreadsRows($0) } : nil
     let part = first.flatMap { catalog.parts(of: $0).last }
     tablet = isHeld ? part?.tablet.id ?? .catalog : nil
     keys = .ranges(part.map { [$0.range] } ?? [])
@@ -38,10 +38,16 @@ extension CatalogSnapshot {
     return clusterVersion < ClusterVersion.heldSequences || isSpread(sequence) ? SequenceDescriptor.cacheStandard : 1
   }
 
-  /// Whether the user has spread its table's new rows over tablets or regions, whose writers must not wait for one leader.
+  /// Whether its owner spreads its rows. Without an owner, all tables that use it have to: any other one relies on its order.
   fileprivate func isSpread(_ sequence: TableDescriptor) -> Bool {
     if sequence.mark != nil { return true }
-    guard let table = tables(using: sequence).first else { return false }
+    let users = tables(using: sequence)
+    guard let first = users.first else { return false }
+    return first.id == sequence.sequenceOwner?.table ? spreadsRows(first) : users.allSatisfy(spreadsRows)
+  }
+
+  /// Whether the user has spread its new rows over tablets or regions, whose writers must not wait for one leader.
+  fileprivate func spreadsRows(_ table: TableDescriptor) -> Bool {
     if table.isRegional || table.primaryKey.hashColumnCount > 0 { return true }
     return table.partitioning != nil && Set(partitions(of: table).filter { !$0.isDivided }.map(\.tablespace)).count > 1
   }

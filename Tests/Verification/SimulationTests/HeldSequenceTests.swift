@@ -106,6 +106,41 @@ struct HeldSequenceTests {
     #expect(later == Array(later[0]..<later[0] + 6))
   }
 
+  @Test("ascend for an ordinary table that shares them with an older, spread one")
+  func shared() throws {
+    try sessions[0].run(
+      """
+      CREATE SEQUENCE s; CREATE TABLE spread (id int8 DEFAULT nextval('s'), PRIMARY KEY (id HASH));
+      CREATE TABLE plain (id int8 PRIMARY KEY DEFAULT nextval('s'))
+      """)
+    #expect(try values(of: "INSERT INTO plain DEFAULT VALUES RETURNING id") == Array(1...6))
+  }
+
+  @Test("outlast a restart of all nodes if they are few", arguments: ["", "CACHE 1", "CYCLE"])
+  func short(option: String) throws {
+    try sessions[0].run("CREATE SEQUENCE s MAXVALUE 50 \(option)")
+    #expect(try values(of: "SELECT nextval('s')") == Array(1...6))
+    for node in cluster.members { cluster.crash(node, .kill) }
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    #expect(try OpenSession(on: 1, of: cluster).run("SELECT nextval('s')") == "7")
+  }
+
+  @Test("go back to their holder from a home that declines")
+  func declined() throws {
+    // The catalog's leader holds it, and the homes of the rows are all three nodes.
+    try sessions[0].run(
+      """
+      CREATE TABLE spread (k int8, id int8 GENERATED ALWAYS AS IDENTITY (CACHE 1), PRIMARY KEY (k HASH)) SPLIT INTO 6 TABLETS;
+      CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM set_config('a.b', 'c', true); RETURN NULL; END $$;
+      CREATE TRIGGER noted AFTER INSERT ON spread FOR EACH ROW EXECUTE FUNCTION note()
+      """)
+    cluster.advance(seconds: 10)
+    let ids = try (0..<18).map { try sessions[$0 % 3].run("INSERT INTO spread (k) VALUES (\($0)) RETURNING id") }
+    #expect(ids == (1...18).map { "\($0)" })
+    #expect(cluster.world.faults.probeCount("a home leaves a statement to its gateway") > 0)
+  }
+
   @Test("of an earlier release ascend once the upgrade is finalized")
   func upgrade() throws {
     let old = SimulatedCluster(seed: 1)
