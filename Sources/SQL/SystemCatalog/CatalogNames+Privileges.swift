@@ -80,7 +80,7 @@ extension CatalogNames {
       let holds: (RoleID) -> Bool =
         switch word {
         case "member": rights.isMember(of:)
-        case "usage": rights.hasPrivileges(of:)
+        case "usage": rights.inherits(from:)
         case "set" where facts.dialect >= .postgres18: rights.maySet(role:)
         default: throw Self.unrecognized(word, in: list)
         }

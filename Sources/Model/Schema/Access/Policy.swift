@@ -55,7 +55,7 @@ extension Rights {
     if let past { return past.now.policies(of: table, for: command) }
     return table.traits.policies.filter { policy in
       (policy.command == .all || policy.command == command)
-        && policy.roles.contains { $0 == .everyone || hasPrivileges(of: $0) }
+        && policy.roles.contains { $0 == .everyone || inherits(from: $0) }
     }
   }
 }

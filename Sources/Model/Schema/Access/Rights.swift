@@ -98,7 +98,12 @@ package struct Rights: Sendable {
 
   // MARK: Roles
 
-  package func hasPrivileges(of other: RoleID) -> Bool { isSuperuser || inherited.contains(other) }
+  package func hasPrivileges(of other: RoleID) -> Bool {
+    inherits(from: other) && authorRights?.inherits(from: other) != false
+  }
+
+  /// Whatever code runs. It tells which policies apply to the role, and allows nothing.
+  package func inherits(from other: RoleID) -> Bool { isSuperuser || inherited.contains(other) }
 
   package func isMember(of other: RoleID) -> Bool {
     if let past { return past.now.isMember(of: other) && past.then.isMember(of: other) }
