@@ -13,7 +13,7 @@ extension ClusterTests {
       CREATE EXTENSION postgres_fdw;
       CREATE SERVER apus FOREIGN DATA WRAPPER postgres_fdw
         OPTIONS (host '127.0.0.1', port '\(cluster.sqlPort)', dbname 'foreign_table', application_name 'nest');
-      CREATE USER MAPPING FOR CURRENT_USER SERVER apus;
+      CREATE USER MAPPING FOR CURRENT_USER SERVER apus OPTIONS (user 'apus');
       CREATE FOREIGN TABLE eggs (id int, n int) SERVER apus;
       CREATE TABLE chosen AS SELECT 1 AS id;
       INSERT INTO eggs VALUES (1, 0), (2, 0), (3, 0);
