@@ -83,7 +83,7 @@ extension PatternParser {
       default: throw .invalidEscape
       }
     }
-    return .set(set)
+    return .set(set.normalized)
   }
 
   private var isAtRangeMark: Bool { rest.first == "-" && rest.dropFirst().first != "]" }

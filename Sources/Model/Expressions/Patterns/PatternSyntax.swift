@@ -27,6 +27,7 @@ package struct ScalarSet: Sendable {
     case alpha, digit, alnum, upper, lower, space, punct, blank, cntrl, graph, print, xdigit, word, ascii
   }
 
+  /// `contains` needs them as `normalized` leaves them.
   var ranges: [ClosedRange<UInt32>] = []
   var classes: [(Class, isNegated: Bool)] = []
   var isNegated = false
@@ -40,8 +41,33 @@ package struct ScalarSet: Sendable {
     return found != isNegated
   }
 
+  /// With ascending ranges that do not overlap, and each class once. A search counts a test of a set as one step, however long it is.
+  var normalized: ScalarSet {
+    var set = ScalarSet(isNegated: isNegated)
+    for range in ranges.sorted(by: { $0.lowerBound < $1.lowerBound }) {
+      if let last = set.ranges.last, last.overlaps(range) {
+        set.ranges[set.ranges.count - 1] = last.lowerBound...max(last.upperBound, range.upperBound)
+      } else {
+        set.ranges.append(range)
+      }
+    }
+    for member in classes where !set.classes.contains(where: { $0 == member }) { set.classes.append(member) }
+    return set
+  }
+
+  private func hasRange(around value: UInt32) -> Bool {
+    var low = 0
+    var high = ranges.count
+    while low < high {
+      let middle = (low + high) / 2
+      if ranges[middle].contains(value) { return true }
+      if ranges[middle].upperBound < value { low = middle + 1 } else { high = middle }
+    }
+    return false
+  }
+
   private func holds(_ scalar: Unicode.Scalar, _ letters: Letters) -> Bool {
-    ranges.contains { $0.contains(scalar.value) } || classes.contains { ScalarSet.holds($0, scalar, letters) != $1 }
+    hasRange(around: scalar.value) || classes.contains { ScalarSet.holds($0, scalar, letters) != $1 }
   }
 
   static func holds(_ set: Class, _ scalar: Unicode.Scalar, _ letters: Letters) -> Bool {
