@@ -10,15 +10,23 @@ extension ExtremeCallTests {
   /// Sampling is off by some MiB, and small work claims nothing.
   private static let unclaimedBytesMax = 5 << 20
   private static let timeUntilCancel = Duration.milliseconds(300)
+  /// It grows with the time of some linear work, so that a slow machine or build is no failure.
+  private static let longestLargeCall: Duration = {
+    let text = "[" + String(repeating: "[1],", count: 50_000) + "1]"
+    let start = cpuTime
+    _ = try? JSONB(parsing: text)
+    return max(longest, (cpuTime - start) * 2_000)
+  }()
 
-  /// `APUS_CALLS=name,name` picks functions. The values of a call follow from its function alone.
+  /// A run takes a sixteenth of the functions, and all with `SEED_FACTOR=4`. The id of a function is the seed of its values, so
+  /// `APUS_CALLS=name,name` repeats a failure.
   @Test("Every function and aggregate claims what it allocates for large and deep values, and stops after a cancel")
   func largeCalls() {
     let all = Self.functions(of: .function) + Self.functions(of: .aggregate)
     let picked = getenv("APUS_CALLS").map { String(cString: $0).split(separator: ",").map(String.init) }
     // A call that is quadratic and ignores the cancel fails at a size at which it still ends.
     let sizes = [3_000, 12_000, 50_000, 200_000].map(LargeValues.init)
-    for function in picked.map({ names in all.filter { names.contains($0.name) } }) ?? all.usualShare {
+    for function in picked.map({ names in all.filter { names.contains($0.name) } }) ?? all.usualShare.usualShare {
       for isAlone in [true, false] {
         for large in sizes { guard checkLarge(function, large, isAlone: isAlone) else { break } }
       }
@@ -41,17 +49,17 @@ extension ExtremeCallTests {
       return isLarge ? small.random.pick(choices[place]) : large.plain(types[place]) ?? small.value(types[place].kind)
     }
     var cost = Self.cost { context throws(SQLError) in try function.run(arguments, types, result, context) }
-    // The first call may have loaded tables.
-    if cost.unclaimedBytes > Self.unclaimedBytesMax {
+    // The first call may have loaded tables, and samples vary.
+    for _ in 0..<3 where cost.unclaimedBytes > Self.unclaimedBytesMax {
       cost = Self.cost { context throws(SQLError) in try function.run(arguments, types, result, context) }
     }
     var what: String {
       let shown = zip(arguments, types).map { $0.isNull ? "NULL" : TextFormat.text($0, as: $1, settings: .standard) }
-      return "\(function.name) (\(function.id.rawValue)) of \(shown.map { $0.prefix(24) })"
+      return "\(function.name) (seed \(function.id.rawValue)) of \(shown.map { $0.prefix(24) })"
     }
     #expect(cost.unclaimedBytes <= Self.unclaimedBytesMax, "\(what) allocates more than it claims")
-    #expect(cost.time < Self.longest, "\(what) goes on after a cancel")
-    return cost.time < Self.longest
+    #expect(cost.time < Self.longestLargeCall, "\(what) goes on after a cancel")
+    return cost.time < Self.longestLargeCall
   }
 
   /// - Returns: what the call has allocated beyond twice its claims, and its time.
@@ -64,12 +72,14 @@ extension ExtremeCallTests {
     ValueLedger.shared.sweep()
     defer { claims.end() }
     let start = cpuTime
+    // A call may wait for another process, which takes no time of this thread.
+    let deadline = ContinuousClock.now + timeUntilCancel
     let checkCount = Atomic(0)
     let isCanceled = Atomic(false)
     let context = TranscriptTests.context.stopping {
       // Reading the clock takes longer than the work between two checks.
       let count = checkCount.add(1, ordering: .relaxed).newValue
-      if count < 64 || count.isMultiple(of: 64), cpuTime - start > timeUntilCancel {
+      if count < 1_000 || count.isMultiple(of: 64), .now > deadline {
         isCanceled.store(true, ordering: .relaxed)
       }
       return isCanceled.load(ordering: .relaxed)

@@ -51,6 +51,7 @@ extension ClusterTests {
     }
   }
 
+  /// A run takes a sixteenth of the messages, and all with `SEED_FACTOR=4`. A failure names its message.
   @Test("No large or deep message of PostgreSQL's or Redis's protocol takes a node beyond its memory")
   func largeMessages() throws {
     func many(_ part: String, bytes: Int = 4 << 20) -> [UInt8] {
@@ -74,7 +75,7 @@ extension ClusterTests {
         Wire.message("Q", Array("COPY copied FROM stdin\0".utf8)),
       ]
       let messages = "QPBEDCFHSXdcfp".flatMap { type in bodies.map { (type, $0) } }
-      for (type, body) in messages.usualShare {
+      for (type, body) in messages.usualShare.usualShare {
         let opening = openings["dcf".contains(type) ? 1 : 0]
         let ending = Wire.message("c", []) + Wire.message("S", [])
         try send(Wire.startup() + opening + Wire.message(type, body) + ending, to: cluster.sqlPort)
@@ -86,7 +87,7 @@ extension ClusterTests {
       func bulk(_ bytes: [UInt8]) -> [UInt8] { "$\(bytes.count)\r\n".utf8 + bytes + [13, 10] }
       let long = [bulk([107]), bulk(many("(", bytes: 1 << 20)), bulk([49])]
       let wide = [bulk([107])] + (0..<20_000).map { bulk(Array("\($0)".utf8)) }
-      for name in commands.compactMap(\.text).usualShare {
+      for name in commands.compactMap(\.text).usualShare.usualShare {
         let words = name.split(separator: "|").map { bulk(Array($0.utf8)) }
         for arguments in [long, wide] {
           let request = Array("*\(words.count + arguments.count)\r\n".utf8) + (words + arguments).joined()

@@ -33,11 +33,14 @@ extension ArrayValue {
   }
 
   /// Whether it has all of the other's elements, or any. No cancel stops this, so two long arrays must not take quadratic time.
-  fileprivate func contains(all isAll: Bool, of other: ArrayValue) -> Bool {
+  fileprivate func contains(all isAll: Bool, of other: ArrayValue) throws(SQLError) -> Bool {
     guard min(elements.count, other.elements.count) > 64 else {
       return isAll ? other.elements.allSatisfy(contains) : other.elements.contains(where: contains)
     }
     if isAll, other.elements.contains(where: \.isNull) { return false }
+    // Both are copied, filtered and sorted.
+    var claim = try MemoryClaim(3 * (elements.count + other.elements.count) * MemoryLayout<Datum>.stride)
+    defer { claim.end() }
     let type = SQLType(elementType)
     func sorted(_ values: [Datum]) -> [Datum] {
       values.filter { !$0.isNull }.sorted { Datum.compare($0, $1, as: type) < 0 }
@@ -237,15 +240,15 @@ extension FunctionLibrary {
     }
     binary("arraycontains") { (a, b) throws(SQLError) in
       let (a, b) = (try a.array(), try b.array())
-      return .bool(a.contains(all: true, of: b))
+      return .bool(try a.contains(all: true, of: b))
     }
     binary("arraycontained") { (a, b) throws(SQLError) in
       let (a, b) = (try a.array(), try b.array())
-      return .bool(b.contains(all: true, of: a))
+      return .bool(try b.contains(all: true, of: a))
     }
     binary("arrayoverlap") { (a, b) throws(SQLError) in
       let (a, b) = (try a.array(), try b.array())
-      return .bool(a.contains(all: false, of: b))
+      return .bool(try a.contains(all: false, of: b))
     }
   }
 }
