@@ -27,7 +27,8 @@ def calls(scene: Scene) -> None:
         same(scene.http("POST", f"rpc/offers?{query}", anon).refusal, (400, code), f"the unexposed function in {query}")
     same(scene.http("GET", "rpc/offers?select=label", anon).json, [{"label": "ticket"}], "an exposed function")
 
-    for query, headers, code in (("", {"Prefer": "tx=rollback"}, "PGRST127"), ("?select=seat::int", {}, "22P02")):
+    casts = (("?select=seat::int", "22P02"), ("?select=seat::tsquery", "42601"))
+    for query, headers, code in (("", {"Prefer": "tx=rollback"}, "PGRST127"), *((query, {}, code) for query, code in casts)):
         reply = scene.http("POST", f"rpc/sell{query}", anon, headers=headers)
         same((reply.refusal, b"row 7" in reply.body), ((400, code), False), f"a call that is undone by {query} {headers}")
     same(scene.sql("SELECT stock FROM back.tickets"), "3")

@@ -22,7 +22,7 @@ struct RestRun {
   func result(in session: PooledSession) async -> Result<Response, SQLError> {
     do throws(SQLError) { return .success(try await run(in: session)) } catch {
       // A cast such as `select=text::int` would give the caller a value for which no write stays.
-      guard statement.mayQuoteUndoneResult, error.state.code.hasPrefix("22") else { return .failure(error) }
+      guard statement.mayQuoteUndoneResult, error.mayQuoteInput else { return .failure(error) }
       return .failure(
         SQLError(error.state, "a value is not valid", hint: "Leave the casts out of select to see which."))
     }
@@ -122,5 +122,12 @@ struct RestRun {
         response.addChosen(members[0].name, value)
       else { throw Response.badHeader }
     }
+  }
+}
+
+extension SQLError {
+  /// Whether reading a value of a built-in type can raise it. A `regclass` or a `tsquery` fails in other classes than a number.
+  fileprivate var mayQuoteInput: Bool {
+    ["0A", "22", "3F", "42", "54", "XX"].contains(state.code.prefix(2)) && state != .insufficientPrivilege
   }
 }
