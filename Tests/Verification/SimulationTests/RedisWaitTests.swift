@@ -157,6 +157,8 @@ struct RedisWaitTests {
   func farNode() throws {
     let near = try nodes(storingKeys: true)
     let far = try nodes(storingKeys: false)[0]
+    // A slow packet takes up to 50 times a link's latency, which would make the far node a silent one.
+    cluster.world.settings.network.slowOneIn = 0
     for node in cluster.members where node != far {
       cluster.world.network.setLatency(from: node, to: far, 100_000_000...100_000_000)
     }
