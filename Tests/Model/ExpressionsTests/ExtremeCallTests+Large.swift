@@ -10,12 +10,12 @@ extension ExtremeCallTests {
   /// Sampling is off by some MiB, and small work claims nothing.
   private static let unclaimedBytesMax = 5 << 20
   private static let timeUntilCancel = Duration.milliseconds(300)
-  /// It grows with the time of some linear work, so that a slow machine or build is no failure.
-  private static let longestLargeCall: Duration = {
+  /// A second. It grows with the time of some linear work, so that a slow machine or build is no failure.
+  private static let cancelDelayMax: Duration = {
     let text = "[" + String(repeating: "[1],", count: 50_000) + "1]"
     let start = cpuTime
     _ = try? JSONB(parsing: text)
-    return max(longest, (cpuTime - start) * 2_000)
+    return max(.seconds(1), (cpuTime - start) * 200)
   }()
 
   /// A run takes a sixteenth of the functions, and all with `SEED_FACTOR=4`. The id of a function is the seed of its values, so
@@ -31,6 +31,16 @@ extension ExtremeCallTests {
         for large in sizes { guard checkLarge(function, large, isAlone: isAlone) else { break } }
       }
     }
+  }
+
+  @Test("A cancel stops the search for containers that are in a long array, but equal none of its elements")
+  func longContainment() throws {
+    let documents = try [", 0", ""].map { more in
+      Datum.jsonb(try JSONB(parsing: "[" + (1...40_000).map { "[\($0)\(more)]" }.joined(separator: ",") + "]"))
+    }
+    let function = try #require(Self.functions(of: .function).first { $0.name == "jsonb_contains" })
+    let cost = Self.cost { context throws(SQLError) in try function.run(documents, [.jsonb, .jsonb], .boolean, context) }
+    #expect(cost.cancelDelay < Self.cancelDelayMax)
   }
 
   /// - Parameter isAlone: whether only one argument is large.
@@ -58,38 +68,38 @@ extension ExtremeCallTests {
       return "\(function.name) (seed \(function.id.rawValue)) of \(shown.map { $0.prefix(24) })"
     }
     #expect(cost.unclaimedBytes <= Self.unclaimedBytesMax, "\(what) allocates more than it claims")
-    #expect(cost.time < Self.longestLargeCall, "\(what) goes on after a cancel")
-    return cost.time < Self.longestLargeCall
+    #expect(cost.cancelDelay < Self.cancelDelayMax, "\(what) goes on after a cancel")
+    if cost.cancelDelay > .milliseconds(500) { print("\(what) would notice a cancel after \(cost.cancelDelay)") }
+    return cost.cancelDelay < Self.cancelDelayMax
   }
 
-  /// - Returns: what the call has allocated beyond twice its claims, and its time.
+  /// - Returns: what the call has allocated beyond twice its claims, and the longest work that a cancel would not have stopped.
   private static func cost(of call: (EvaluationContext) throws(SQLError) -> Void) -> (
-    unclaimedBytes: Int, time: Duration
+    unclaimedBytes: Int, cancelDelay: Duration
   ) {
     ValueLedger.shared.sweep()
     let claims = Claims()
     ValueLedger.shared.charge(to: claims)
     ValueLedger.shared.sweep()
     defer { claims.end() }
-    let start = cpuTime
     // A call may wait for another process, which takes no time of this thread.
     let deadline = ContinuousClock.now + timeUntilCancel
-    let checkCount = Atomic(0)
-    let isCanceled = Atomic(false)
+    let looks = Mutex((last: cpuTime, longestGap: Duration.zero, isCanceled: false))
     let context = TranscriptTests.context.stopping {
-      // Reading the clock takes longer than the work between two checks.
-      let count = checkCount.add(1, ordering: .relaxed).newValue
-      if count < 1_000 || count.isMultiple(of: 64), .now > deadline {
-        isCanceled.store(true, ordering: .relaxed)
+      looks.withLock { looks in
+        // Once a call has seen the cancel, only its end counts.
+        if looks.isCanceled { return true }
+        let now = cpuTime
+        looks = (now, max(looks.longestGap, now - looks.last), .now > deadline)
+        return looks.isCanceled
       }
-      return isCanceled.load(ordering: .relaxed)
     }
     let account = apus_heap_open()
     defer { apus_heap_close(account) }
     let before = apus_heap_charge_thread(account)
     try? call(context)
     _ = apus_heap_charge_thread(before)
-    return (apus_heap_peak(account) - 2 * claims.peakBytes, cpuTime - start)
+    return (apus_heap_peak(account) - 2 * claims.peakBytes, looks.withLock { max($0.longestGap, cpuTime - $0.last) })
   }
 }
 

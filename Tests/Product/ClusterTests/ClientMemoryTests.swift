@@ -51,6 +51,30 @@ extension ClusterTests {
     }
   }
 
+  /// Each of these has some billion pairs, which take minutes.
+  @Test("A test of two long operands ends, or stops at its timeout")
+  func longOperands() throws {
+    var cluster = try SharedCluster.scratch("operands")
+    cluster.nodes = 1
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    let connection = try PostgresConnection(cluster.targets[0])
+    try connection.execute(
+      """
+      CREATE EXTENSION ltree; SET work_mem = '256MB';
+      CREATE TABLE operands AS SELECT array_agg('a' || g) AS a, array_agg('b' || g) AS b, jsonb_agg('a' || g) AS names,
+        jsonb_agg(ARRAY[g, 0]) AS pairs, jsonb_agg(ARRAY[g]) AS singles FROM generate_series(1, 80000) g;
+      """, timeout: .seconds(300))
+    try connection.execute("SET statement_timeout = '1s'")
+    for test in ["pairs @> singles", "a && b", "names ?| b", "a::ltree[] ? b::lquery[]"] {
+      do throws(PostgresError) {
+        try connection.execute("SELECT \(test) FROM operands", timeout: .seconds(40))
+      } catch {
+        try #require(error.sqlState == "57014", "\(test): \(error)")
+      }
+    }
+  }
+
   /// A run takes a sixteenth of the messages, and all with `SEED_FACTOR=4`. A failure names its message.
   @Test("No large or deep message of PostgreSQL's or Redis's protocol takes a node beyond its memory")
   func largeMessages() throws {

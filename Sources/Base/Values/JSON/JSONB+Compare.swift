@@ -13,10 +13,11 @@ extension JSONB {
   }
 
   /// `@>` (PostgreSQL manual, 8.14.3).
-  package func contains(_ other: JSONB) -> Bool {
+  /// - Parameter isCanceled: ends a long search early, with a result that means nothing.
+  package func contains(_ other: JSONB, isCanceled: () -> Bool = { false }) -> Bool {
     withView { own in
       // An array may hold a scalar that stands by itself, at the top only.
-      other.withView { own.kind == .array && !$0.isContainer ? own.hasElement(containing: $0) : own.contains($0) }
+      other.withView { own.kind == .array && !$0.isContainer ? own.hasElement(containing: $0, isCanceled) : own.contains($0, isCanceled) }
     }
   }
 
@@ -65,25 +66,32 @@ extension JSONB.View {
     tag == other.tag && Self.orderOfNames(body, other.body) == 0
   }
 
-  fileprivate func contains(_ other: Self) -> Bool {
+  fileprivate func contains(_ other: Self, _ isCanceled: () -> Bool) -> Bool {
     guard kind == other.kind else { return false }
     switch kind {
     case .null, .boolean, .string: return hasBytes(of: other)
     case .number: return number == other.number
     case .array:
-      guard min(count, other.count) > 64 else { return other.values.allSatisfy { hasElement(containing: $0) } }
+      guard min(count, other.count) > 64 else { return other.values.allSatisfy { hasElement(containing: $0, isCanceled) } }
       // Long arrays find equal elements by their hashes, so that they do not take quadratic time.
       func code(of value: Self) -> Int {
         var hasher = Hasher()
         value.hash(into: &hasher)
         return hasher.finalize()
       }
-      let known = Dictionary(values.lazy.map { (code(of: $0), $0) }) { first, _ in first }
-      return other.values.allSatisfy { known[code(of: $0)]?.contains($0) == true || hasElement(containing: $0) }
+      let wanted = Set(other.values.lazy.map(code))
+      var known: [Int: Self] = [:]
+      for value in values {
+        let own = code(of: value)
+        if wanted.contains(own) { known[own] = value }
+      }
+      return other.values.allSatisfy {
+        known[code(of: $0)]?.contains($0, isCanceled) == true || hasElement(containing: $0, isCanceled)
+      }
     case .object:
       var names = other.names
       for wanted in other.values {
-        guard let name = names.next(), let value = member(named: name.body), value.contains(wanted) else {
+        guard let name = names.next(), let value = member(named: name.body), value.contains(wanted, isCanceled) else {
           return false
         }
       }
@@ -91,8 +99,13 @@ extension JSONB.View {
     }
   }
 
-  fileprivate func hasElement(containing wanted: Self) -> Bool {
-    for element in values where element.contains(wanted) { return true }
+  fileprivate func hasElement(containing wanted: Self, _ isCanceled: () -> Bool) -> Bool {
+    let isLong = bodyCount > 1_024
+    for element in values {
+      // Each container may be a search of its own.
+      if isLong, element.isContainer, isCanceled() { return false }
+      if element.contains(wanted, isCanceled) { return true }
+    }
     return false
   }
 

@@ -31,8 +31,21 @@ extension FunctionLibrary {
   }
 
   private mutating func defineJSONBOperators() {
-    binary("jsonb_contains") { (a, b) throws(SQLError) in .bool(try a.document().contains(try b.document())) }
-    binary("jsonb_contained") { (a, b) throws(SQLError) in .bool(try b.document().contains(try a.document())) }
+    for (name, place) in [("jsonb_contains", 0), ("jsonb_contained", 1)] {
+      general(Routine(name: name)) { (arguments, context) throws(SQLError) in
+        let part = try arguments.argument(1 - place).document()
+        // The search keeps a hash of each element of a long array in the part.
+        var claim = try MemoryClaim(16 * part.byteCount)
+        defer { claim.end() }
+        var wasCanceled = false
+        let isFound = try arguments.argument(place).document().contains(part) {
+          wasCanceled = wasCanceled || context.isCanceled?() == true
+          return wasCanceled
+        }
+        if wasCanceled { try context.checkCancellation() }
+        return .bool(isFound)
+      }
+    }
     binary("jsonb_exists") { (a, b) throws(SQLError) in .bool(try a.document().has(try b.string())) }
     for (name, isAll) in [("jsonb_exists_any", false), ("jsonb_exists_all", true)] {
       binary(Routine(name: name)) { (a, b) throws(SQLError) in
