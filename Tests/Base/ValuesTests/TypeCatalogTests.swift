@@ -3,6 +3,13 @@ import Values
 
 @Suite("Type catalog")
 struct TypeCatalogTests {
+  @Test("Every type says how much memory the work on its values takes")
+  func memoryFactors() {
+    let kinds = TypeCatalog.all.map(\.kind)
+    #expect(kinds.contains(.geometry) && kinds.contains(.sparsevec))
+    #expect(kinds.filter { $0.unpackingFactor == TypeKind.unknownFactor }.map(TypeCatalog.name) == [])
+  }
+
   @Test("Names lead to types, and types to names, as format_type has them")
   func names() throws {
     for (name, modifiers, expected) in [

@@ -2,6 +2,9 @@
 // input with the shortest parts, since each part takes some dozen bytes whatever its length.
 
 extension TypeKind {
+  /// More than any type needs.
+  package static var unknownFactor: Int { 1_024 }
+
   /// For code that takes a value apart, and writes its text or a changed copy. It is 0 where the type has only small values, and for
   /// arrays and rows, whose parts are values already.
   package var unpackingFactor: Int {
@@ -13,10 +16,12 @@ extension TypeKind {
       case .bytea, .snapshot, .txidSnapshot: return 8
       case .hstore, .tsvector, .bit, .varbit: return 32
       case .geometry, .geography: return 16
+      case .tsquery, .ltree, .lquery, .ltxtquery, .jsonpath, .polygon, .cube, .sparsevec: return 96
       // These have a fixed or a bounded size.
-      case .inet, .cidr, .macaddr, .macaddr8, .timeTZ, .vector, .halfvec: return 0
-      // Any extension can add such a type, so one that is not named gets the largest factor.
-      default: return 96
+      case .inet, .cidr, .macaddr, .macaddr8, .timeTZ, .vector, .halfvec, .point, .box, .box2d, .box3d, .spheroid, .lsn, .xid8, .tid:
+        return 0
+      // A switch over a struct cannot be exhaustive. `TypeCatalogTests` fails for a type that comes here.
+      default: return Self.unknownFactor
       }
     case .boolean, .int2, .int4, .int8, .float4, .float8, .numeric, .uuid, .date, .time, .timestamp, .timestampTZ,
       .interval, .oid, .array, .range, .record, .none:
