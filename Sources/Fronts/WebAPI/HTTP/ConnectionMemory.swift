@@ -16,6 +16,8 @@ final class ConnectionMemory: @unchecked Sendable {
     case output
   }
 
+  /// It pays for all that is allocated for the connection, also where no use counts it.
+  let heap: HeapAccount?
   private let budget: MemoryBudget
   private let share: MemoryShare
   private var counts = SIMD4<Int>.zero
@@ -26,7 +28,8 @@ final class ConnectionMemory: @unchecked Sendable {
   static let shortage = SQLError(
     .outOfMemory, "the API's clients take too much of the node's memory", hint: "Try again later, or with less data.")
 
-  init(of budget: MemoryBudget) {
+  init(of budget: MemoryBudget, disconnect: @escaping @Sendable () -> Void) {
+    heap = budget.openAccount(disconnect: disconnect)
     self.budget = budget
     share = MemoryShare(of: budget)
   }

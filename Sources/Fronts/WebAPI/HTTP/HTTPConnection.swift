@@ -49,7 +49,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     self.router = router
     let gatekeeper = router.services.logins.gatekeeper
     tls = gatekeeper.files == nil ? nil : TLSHandler(server: { gatekeeper.accept(.http) })
-    meter = InputMeter(of: ConnectionMemory(of: router.services.memory))
+    meter = InputMeter(of: ConnectionMemory(of: router.services.memory) { [weak channel] in channel?.close(promise: nil) })
     writer = SocketWriter(channel)
   }
 
@@ -122,6 +122,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
   private func allow(seconds: UInt64) { deadline = router.services.now + seconds * 1_000_000_000 }
 
   private func run() async {
+    let charge = meter.memory.heap?.payer.chargeTask()
+    defer { charge?.keep() }
     let watch = channel.eventLoop.scheduleRepeatedTask(initialDelay: .seconds(5), delay: .seconds(5)) { [self] _ in
       guard router.services.now > deadline else { return }
       // A cancelled statement still has an answer.

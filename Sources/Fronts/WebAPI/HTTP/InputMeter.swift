@@ -1,4 +1,5 @@
 import NIOCore
+import Runtime
 
 /// Counts a client's bytes as the node's memory, until the request or message that they belong to is dealt with.
 final class InputMeter: ChannelInboundHandler {
@@ -17,7 +18,7 @@ final class InputMeter: ChannelInboundHandler {
     if discardsInput { return }
     byteCount += unwrapInboundIn(data).readableBytes
     guard memory.holds(Limits.inputCopies * byteCount, for: .input) else { return context.fireErrorCaught(NoMemory()) }
-    context.fireChannelRead(data)
+    memory.heap.charging { context.fireChannelRead(data) }
   }
 
   /// For a request that is answered while later ones are arriving.

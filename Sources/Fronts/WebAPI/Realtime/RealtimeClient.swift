@@ -52,6 +52,8 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
     guard countKept() else { return closeForMemory() }
     guard !exchange(&isServing, with: true) else { return }
     loop.spawn { [self] in
+      let charge = outbox.socket.memory.heap?.payer.chargeTask()
+      defer { charge?.keep() }
       while let (data, isText) = inbox.popFirst() {
         await serve(data, isText: isText)
         inboxBytes -= data.count

@@ -104,7 +104,9 @@ final class RestEndpoint: @unchecked Sendable {
         method, target, query: request.query, range: request.fields.range, body: request.body, preferences: preferences)
     }
     if request.body.count <= Self.smallBodyBytes { return try read() }
-    return try await Task(executorPreference: services.queryLoop) { Result(catching: read) }.value.get()
+    return try await Task(executorPreference: services.queryLoop) {
+      request.memory.heap.charging { Result(catching: read) }
+    }.value.get()
   }
 
   private func statement(for shape: Shape, of request: Request) throws(RestError) -> RestStatement {

@@ -180,7 +180,7 @@ extension SQLSession {
     transaction?.noteStatement()
     executor.beginning = data.mark()
     let loader = try await CopyLoader(
-      target, options, writing(executor, sink: sink), activity, loop: loop, queryLoop: queryLoop,
+      target, options, writing(executor, sink: sink), activity, loop: loop, queryLoop: queryLoop, heap: requests.heap,
       rowsPerTransaction: isOwn ? settings.copyRowsPerTransaction : 0, isFinal: hasNoSavepoint,
       notice: { text throws(SQLError) in try await self.notice(SQLError("00000", text), .notice, sink) }
     ) { [executor] () throws(SQLError) in

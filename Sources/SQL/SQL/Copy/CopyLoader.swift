@@ -41,6 +41,8 @@ final class CopyLoader {
   private let nextTransaction: NextTransaction
   /// The batches that are being written while the next ones are read, oldest first.
   private var sending: [Sending] = []
+  /// The session's. A task that writes a batch may outlive the statement, and keeps it.
+  private let heap: HeapAccount?
   private var hasFailed = false
 
   private struct Sending {
@@ -59,11 +61,12 @@ final class CopyLoader {
 
   init(
     _ target: CopyTarget, _ options: CopyOptions, _ executor: Executor, _ activity: SessionActivity, loop: any Loop,
-    queryLoop: any Loop, rowsPerTransaction: Int, isFinal: Bool,
+    queryLoop: any Loop, heap: HeapAccount?, rowsPerTransaction: Int, isFinal: Bool,
     notice: @escaping (String) async throws(SQLError) -> Void, nextTransaction: @escaping NextTransaction
   ) async throws(SQLError) {
     self.rowsPerTransaction = rowsPerTransaction
     self.isFinal = isFinal
+    self.heap = heap
     self.nextTransaction = nextTransaction
     self.notice = notice
     self.target = target
@@ -252,7 +255,9 @@ final class CopyLoader {
 
   private func begin(_ lines: String?, on loop: any Loop, _ write: @escaping @Sendable () async throws(SQLError) -> Int)
   {
-    let task = Task(executorPreference: loop) { () -> Result<Int, SQLError> in
+    let task = Task(executorPreference: loop) { [heap] () -> Result<Int, SQLError> in
+      let charge = heap?.payer.chargeTask()
+      defer { charge?.keep() }
       do throws(SQLError) {
         return .success(try await write())
       } catch {

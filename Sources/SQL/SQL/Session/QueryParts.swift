@@ -28,7 +28,13 @@ package enum QueryParts {
       let executor = Executor(
         session: session, evaluation: evaluation, deadline: nil, limits: limits, transaction: transaction)
       let thread = scheduler.makeQueryLoop(for: .peers(DatabaseTag(of: part.database)))
-      return try? await thread.compute { () throws(SQLError) in try await PartRun.answer(to: part, by: executor) }
+      let heap = memory.openAccount()
+      return try? await thread.compute { () throws(SQLError) in
+        let statement = HeapAccount.Statement(of: heap)
+        let answer = try? await PartRun.answer(to: part, by: executor)
+        _ = statement.end()
+        return answer
+      }
     }
   }
 }
