@@ -78,6 +78,11 @@ package struct WriteBatch: Sendable {
     for place in mutations.indices { mutations[place].stepNumber = step }
   }
 
+  /// Has the leaders keep its writes in memory until the commit (`TableMutation.hasEarlyRows`).
+  package mutating func markEarly() {
+    for place in mutations.indices { mutations[place].hasEarlyRows = true }
+  }
+
   package mutating func append(_ other: consuming WriteBatch) {
     if mutations.isEmpty { self = other } else { mutations += other.mutations }
   }

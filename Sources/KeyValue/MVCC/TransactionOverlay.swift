@@ -193,11 +193,14 @@ package struct TransactionOverlay: Sendable {
   package mutating func cancelLeaving() { leavingCount = 0 }
 
   /// The writes on one side of a split, each with its statement.
-  package func part(in span: TabletSpan) -> TransactionOverlay {
+  package func part(in span: TabletSpan) -> TransactionOverlay { part { span.contains($0) } }
+
+  /// The writes of some documents, each with its statement.
+  package func part(where isKept: (_ documentKey: [UInt8]) -> Bool) -> TransactionOverlay {
     precondition(leavingCount == 0, "\(leavingCount) writes are on their way to the store")
     var part = TransactionOverlay()
     part.leftThrough = leftThrough
-    for entry in entries where span.contains(entry.write.documentKey) {
+    for entry in entries where isKept(entry.write.documentKey) {
       part.put([entry.write], statement: entry.statement)
     }
     return part

@@ -14,6 +14,7 @@ extension ByteWriter {
       PlanArguments(parameters: [], session: session).write(to: &self)
     }
     if mutation.recordsSteps { writeSteps(of: mutation) }
+    if mutation.hasEarlyRows { write(TableMutation.earlyRowsMark) }
     if mutation.followsRows { write(TableMutation.followsRowsMark) }
     if mutation.isBlind { write(TableMutation.blindMark) }
     switch mutation.mutation {
@@ -102,6 +103,8 @@ extension ByteReader {
       }
       first = try readByte()
     }
+    let hasEarlyRows = first == TableMutation.earlyRowsMark
+    if hasEarlyRows { first = try readByte() }
     let followsRows = first == TableMutation.followsRowsMark
     if followsRows { first = try readByte() }
     let isBlind = first == TableMutation.blindMark
@@ -112,6 +115,7 @@ extension ByteReader {
       }, wantsChanges: try readBool())
     (mutation.isBlind, mutation.followsRows, mutation.session) = (isBlind, followsRows, session)
     mutation.recordsSteps = recordsSteps
+    mutation.hasEarlyRows = hasEarlyRows
     mutation.stepNumber = stepNumber
     mutation.newKeys = newKeys
     mutation.places = places
@@ -174,4 +178,6 @@ extension TableMutation {
   fileprivate static let followsRowsMark: UInt8 = 6
   /// Comes between these two.
   fileprivate static let stepsMark: UInt8 = 7
+  /// Comes behind the steps.
+  fileprivate static let earlyRowsMark: UInt8 = 8
 }

@@ -72,6 +72,9 @@ package struct TableMutation: Sendable {
   /// Whether the leader writes without a look at what is there, and checks nothing. An insert then replaces rows, and a delete of
   /// keys leaves a tombstone at each. From cluster version 12.
   package var isBlind = false
+  /// Whether it has rows of a regional table that came before their parents. The leader keeps them off its disk until the commit.
+  /// From cluster version 15.
+  package var hasEarlyRows = false
   /// For a table with `hasStableChecks`: the times and settings under which they hold. From cluster version 12.
   package var session: SessionContext?
   /// Whether the leader records each write as a `RowStep`. Only then do the next three travel. From cluster version 13.

@@ -57,14 +57,18 @@ struct ConfinementTests {
   func planted() throws {
     defer { _ = try? cluster.destroy() }
     try cluster.start()
-    try run(on: 1, "CREATE TABLESPACE only_c WITH \(Self.rule(zones: "c"))")
+    // All nodes are in one region, so a writer's own tablespace is the older one.
+    for zone in ["a", "c"] { try run(on: 1, "CREATE TABLESPACE only_\(zone) WITH \(Self.rule(zones: zone))") }
     try confinedFromTheStart()
-    try commonValues()
     try confinedLater()
-    try errorOfAJob()
-    try rowsBeforeTheirRegions()
-    try restore()
     try boundOfAStatement()
+    try errorOfAJob()
+    try errorOfASubscription()
+    try rowsBeforeTheirRegions()
+    try earlyRowsOfLargeTransactions()
+    try earlyRowAtAHandOver()
+    try restore()
+    try commonValues()
   }
 
   private func confinedFromTheStart() throws {
@@ -159,8 +163,7 @@ struct ConfinementTests {
       "INSERT INTO letters SELECT md5('early' || -g), md5('early\(person)'), repeat('x', 5000) FROM generate_series(\(numbers)) g"
     }
     try run(
-      on: 1, "CREATE TABLESPACE only_a WITH \(Self.rule(zones: "a"))",
-      "CREATE TABLE people (name text PRIMARY KEY, land text)",
+      on: 1, "CREATE TABLE people (name text PRIMARY KEY, land text)",
       "CREATE TABLE letters (k text PRIMARY KEY, person text REFERENCES people DEFERRABLE, pad text); CREATE INDEX ON letters (person)",
       #"ALTER TABLE people SET (placement = '{"by": "land", "only_c": "c", "otherwise": "only_a"}')"#,
       #"ALTER TABLE letters SET (placement = '{"with": "person"}')"#,
@@ -173,11 +176,56 @@ struct ConfinementTests {
     let client = try PostgresConnection(cluster.targets[0])
     #expect(try client.execute("SELECT count(*), apus_check('letters') FROM letters").rows == [["503", "{}"]])
     try run(on: 1, "SELECT pg_drop_replication_slot('early')")
-    let many = #expect(throws: PostgresError.self) {
-      try run(on: 1, "BEGIN; SET CONSTRAINTS ALL DEFERRED; \(letters("504, 2000", to: 4))")
+  }
+
+  private static let deferring = "BEGIN; SET CONSTRAINTS ALL DEFERRED"
+
+  /// Writes one row before its parent.
+  private static func earlyLetter(_ name: String) -> String { "INSERT INTO letters VALUES (md5('\(name)1'), md5('\(name)2'))" }
+  private static func parent(_ name: String) -> String { "INSERT INTO people VALUES (md5('\(name)2'), 'c')" }
+
+  private func earlyRowsOfLargeTransactions() throws {
+    func drafts(_ count: Int) -> String {
+      "INSERT INTO letters SELECT gen_random_uuid(), NULL, repeat('x', 5000) FROM generate_series(1, \(count))"
     }
-    #expect(many?.report.contains("come before their parents") == true)
-    #expect(try files(with: "early", on: 1, 2) == [])
+    try run(
+      on: 1, Self.deferring, drafts(500), Self.earlyLetter("large"), drafts(500), Self.parent("large"), "COMMIT",
+      "DELETE FROM letters WHERE person IS NULL")
+    #expect(try files(with: "large", on: 1, 2) == [])
+    let limit = #expect(throws: PostgresError.self) { try run(on: 1, Self.deferring, Self.earlyLetter("huge"), drafts(4_000)) }
+    #expect(limit?.report.contains("came before their parents") == true)
+    #expect(try files(with: "huge", on: 1, 2) == [])
+    // A rollback takes the limit away.
+    try run(on: 1, Self.deferring, "SAVEPOINT s", Self.earlyLetter("huge"), "ROLLBACK TO s", drafts(4_000), "ROLLBACK")
+  }
+
+  private func earlyRowAtAHandOver() throws {
+    let client = try PostgresConnection(cluster.targets[0])
+    for sql in [Self.deferring, Self.earlyLetter("handed")] { try client.execute(sql) }
+    try run(on: 1, "ALTER TABLESPACE only_a SET \(Self.rule(zones: "b"))")
+    let elsewhere = "SELECT count(*) FROM sys.tablets WHERE table_name LIKE 'letters%@only_a' AND places <> 'local.local.b'"
+    let watcher = try PostgresConnection(cluster.targets[0])
+    try Wait.until("the tablets have moved", seconds: 120) { try watcher.execute(elsewhere).rows == [["0"]] }
+    #expect(try files(with: "handed", on: 1, 2) == [])
+    _ = try? client.execute("ROLLBACK")
+  }
+
+  private func errorOfASubscription() throws {
+    let source = try PostgresConnection(try ReferenceServer.running())
+    let client = try PostgresConnection(cluster.targets[0])
+    try source.execute(
+      "CREATE TABLE mailed AS SELECT 1 k, md5('mailed1') v; CREATE PUBLICATION mailed FOR TABLE mailed")
+    defer { _ = try? source.execute("DROP PUBLICATION mailed; DROP TABLE mailed") }
+    try run(
+      on: 1, "CREATE TABLE mailed (k int, v text) TABLESPACE only_c",
+      "CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'not %', NEW.v; END $$",
+      "CREATE TRIGGER refuse BEFORE INSERT ON mailed FOR EACH ROW EXECUTE FUNCTION refuse()",
+      "ALTER TABLE mailed ENABLE ALWAYS TRIGGER refuse",
+      "CREATE SUBSCRIPTION mailed CONNECTION $$\(source.target.connectionString)$$ PUBLICATION mailed")
+    defer { _ = try? client.execute("DROP SUBSCRIPTION mailed") }
+    let shown = "SELECT error FROM sys.subscriptions WHERE error LIKE '%P0001%'"
+    try Wait.until("the subscription has failed", seconds: 60) { try !client.execute(shown).rows.isEmpty }
+    #expect(try files(with: "mailed", on: 1, 2) == [])
   }
 
   private func restore() throws {
@@ -198,9 +246,8 @@ struct ConfinementTests {
         text.ranges(of: "in which regions").count, try PostgresConnection(target).execute("SELECT \(counts)").rows
       )
     }
-    #expect(try load("RESET ALL") == (2, [["3", "0", "0"]]))
-    #expect(try files(with: "early", on: 1, 2) == [])
-    #expect(try load("DROP TABLE people, letters, visits; SET apus.restore_anywhere = on") == (0, [["3", "503", "1"]]))
+    #expect(try load("RESET ALL") == (2, [["4", "0", "0"]]))
+    #expect(try load("DROP TABLE people, letters, visits; SET apus.restore_anywhere = on") == (0, [["4", "504", "1"]]))
   }
 
   private func confinedLater() throws {

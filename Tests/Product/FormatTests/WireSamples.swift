@@ -110,8 +110,11 @@ extension Sample {
     var following = TableMutation(
       table: TableID(16_384), schemaVersion: 3, mutation: .delete(points, filter: nil), returning: nil)
     following.followsRows = true
+    var early = blind
+    early.hasEarlyRows = true
     let wholes: [(String, MutateRequest.Payload, MutateRequest.Whole?)] = [
       ("blind write", .rows(blind), nil),
+      ("write of early rows", .rows(early), nil),
       ("lock that is kept", .lock(read, keeping), nil),
       ("waiting probe", .lock(read, KeyProbe.waiting.locking), nil),
       ("brief probe", .lock(read, KeyProbe.brief(milliseconds: 150).locking), nil),

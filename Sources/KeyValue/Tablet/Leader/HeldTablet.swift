@@ -34,7 +34,7 @@ package struct HeldTablet {
       context.statement > max(known.refusedThrough, known.newestStatement)
     else { return nil }
     leader.dropStatements(takenBackBefore: context, of: known)
-    guard known.running.isEmpty, known.overlay.memoryEstimate <= leader.spillBytes,
+    guard known.running.isEmpty, known.pin == nil, known.overlay.memoryEstimate <= leader.spillBytes,
       leader.refusal(of: context, in: known) == nil
     else { return nil }
   }
@@ -87,7 +87,7 @@ package struct HeldTablet {
 
   /// - Parameter source: yields the primary keys that take the place of the mutation's selection.
   package func write(_ mutation: TableMutation, keysFrom source: TableRead?) -> MutateAnswer? {
-    guard let target = target(mutation.table, mutation.schemaVersion), target.isCheap(mutation),
+    guard !mutation.hasEarlyRows, let target = target(mutation.table, mutation.schemaVersion), target.isCheap(mutation),
       let scope = try? target.lockScope(of: mutation)
     else { return nil }
     let isIndex = target.codec.table.isIndex

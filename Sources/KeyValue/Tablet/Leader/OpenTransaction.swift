@@ -57,6 +57,10 @@ final class OpenTransaction {
   /// Bytes of keys and rows that were.
   var spilledBytes = 0
   var earlyParts = EarlyParts()
+  /// Set from its first write of rows that came before their parents. Until it ends, it neither spills nor goes to another leader.
+  var pin: (statement: UInt32, bytesMax: Int)?
+  /// The keys of the rows that have only passed through. No entry of the log may have them.
+  var omittedKeys: Set<[UInt8]> = []
   /// The last statement that has such writes and counts.
   private var spilledThrough: UInt32 = 0
   /// Statements that were taken back when something of them was in the store already.
@@ -94,6 +98,9 @@ final class OpenTransaction {
   /// From now on nobody can make this leader commit it.
   func disown() { epoch = 0 }
 
+  /// Whether its writes must not be logged as they are.
+  var isPinned: Bool { pin != nil && isOpen }
+
   var isOpen: Bool { if case .open = state { true } else { false } }
 
   /// Bytes that a commit would write.
@@ -128,6 +135,7 @@ final class OpenTransaction {
   /// Takes back what statements after `statement` wrote. None up to `last` will write any more.
   func rollBack(to statement: UInt32, through last: UInt32) {
     overlay.rollBack(to: statement)
+    if let pin, pin.statement > statement { self.pin = nil }
     written.removeAll { $0.value.since > statement }
     if spilledThrough > statement {
       dropped.drop(after: statement, through: last)
@@ -191,6 +199,7 @@ extension OpenTransaction {
   func part(givenBy cut: TabletCut) -> OpenTransaction {
     let part = OpenTransaction(id: id, owner: owner, epoch: epoch, state: .open, now: lastHeard)
     (part.overlay, part.ends) = (overlay.part(in: cut.given), ends)
+    part.pin = pin
     part.onlyLocked = onlyLocked.filter { cut.gives(lockOn: $0) }
     (part.refusedThrough, part.newestStatement, part.floor) = (refusedThrough, newestStatement, floor)
     (part.hasSpilled, part.spilledBytes, part.spilledThrough) = (hasSpilled, spilledBytes, spilledThrough)

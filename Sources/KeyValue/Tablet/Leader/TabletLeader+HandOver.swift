@@ -49,9 +49,9 @@ extension TabletLeader {
   /// Whether a successor may go on from what the log says of this leader's memory. It then serves and proposes nothing.
   var isSealed: Bool { handOver.map { $0.phase != .draining } ?? false }
 
-  /// Whether its transactions fit into one entry of the log.
+  /// Whether its transactions fit into one entry of the log, and may be stored there.
   var fitsHandOver: Bool {
-    transactions.values.reduce(0) { $0 + size(of: $1) } <= environment.settings.handedOverBytesMax
+    !transactions.values.contains(where: \.isPinned) && transactions.values.reduce(0) { $0 + size(of: $1) } <= environment.settings.handedOverBytesMax
   }
 
   /// About how many bytes of memory a transaction has: in all, and in what cannot spill.
@@ -108,6 +108,7 @@ extension TabletLeader {
     switch current.phase {
     case .draining:
       let (isLate, mustGo) = (now >= current.end, current.isFinal || current.isLeaving)
+      if mustGo { giveUp(where: \.isPinned) }
       if isLate, mustGo { giveUp { !isAtRest($0) || !fitsHandOver } }
       if !(isDrained && logTransactions()) {
         guard isLate else { return }
@@ -139,8 +140,9 @@ extension TabletLeader {
 
   /// - Returns: whether the record is proposed.
   private func logTransactions() -> Bool {
-    let all = transactions.values.sorted { $0.id < $1.id }.map {
-      HandedTransaction(transaction: $0, grants: locks.grants(of: $0.owner))
+    let all = transactions.values.sorted { $0.id < $1.id }.map { transaction in
+      let grants = locks.grants(of: transaction.owner).filter { !transaction.omittedKeys.contains($0.key) }
+      return HandedTransaction(transaction: transaction, grants: grants)
     }
     guard let bytes = record(of: all) else {
       handOver?.end = 0
@@ -152,8 +154,9 @@ extension TabletLeader {
   }
 
   /// What `inherit` reads: the transactions with their locks, then the splits of those that have any.
-  /// - Returns: nil where that is too long. Keys may be longer than `fitsHandOver` estimates.
+  /// - Returns: nil where a transaction is pinned, or that is too long. Keys may be longer than `fitsHandOver` estimates.
   func record(of handed: [HandedTransaction]) -> [UInt8]? {
+    if handed.contains(where: \.transaction.isPinned) { return nil }
     var writer = ByteWriter()
     writer.writeArray(handed) { writer, handed in
       handed.transaction.write(to: &writer, now: now)

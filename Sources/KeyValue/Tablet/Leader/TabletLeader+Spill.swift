@@ -39,13 +39,13 @@ extension TabletLeader {
 
   /// Whether so much of it is in memory that it must not write on before some has left.
   func mustWaitForSpill(_ transaction: OpenTransaction) -> Bool {
-    id != .catalog && transaction.overlay.memoryEstimate > 2 * spillBytes
+    id != .catalog && transaction.pin == nil && transaction.overlay.memoryEstimate > 2 * spillBytes
   }
 
   /// Whether a large change has to let its spill catch up. It changes each index once for each part of its rows. Where the entries
   /// of the last part have left by then, the next ones need no single locks.
   func outrunsSpill(_ transaction: OpenTransaction) -> Bool {
-    hasPieceToSpill(transaction) && transaction.overlay.count > 16 * environment.settings.searchedKeysMax
+    transaction.pin == nil && hasPieceToSpill(transaction) && transaction.overlay.count > 16 * environment.settings.searchedKeysMax
   }
 
   func spillIfLarge(_ transaction: OpenTransaction) {
@@ -63,7 +63,7 @@ extension TabletLeader {
   }
 
   private func spill(_ transaction: OpenTransaction) {
-    guard spilling[transaction.id] == nil, !tablet.refusesWrites else { return }
+    guard spilling[transaction.id] == nil, !transaction.isPinned, !tablet.refusesWrites else { return }
     // Small pieces keep others waiting less; at its end somebody waits for the transaction, and every piece is a round.
     let settings = environment.settings
     let taken = transaction.beginSpill(
@@ -128,6 +128,7 @@ extension TabletLeader {
   func tendSpills() {
     for (_, transaction) in transactions.sorted(by: { $0.key < $1.key }) {
       spillIfLarge(transaction)
+      if transaction.isPinned { answerHeldBack(of: transaction) }
       guard tablet.refusesWrites else { continue }
       let waiting = transaction.heldBack
       transaction.heldBack = []
@@ -159,6 +160,7 @@ extension TabletLeader {
       transaction.disown()
       return answer(last, .failed(.transactionLost))
     }
+    if transaction.pin != nil { omitPassingRows(of: transaction) }
     if transaction.overlay.isEmpty {
       last.time = environment.clock.now()
       return queue(last)

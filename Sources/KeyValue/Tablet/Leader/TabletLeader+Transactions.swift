@@ -112,6 +112,10 @@ extension TabletLeader {
             hint: "Write in several transactions.")))
       return false
     }
+    guard admitsInMemory(operation, of: transaction) else {
+      complete(operation, .failed(.tooMuchBesideEarlyRows))
+      return false
+    }
     if transaction.hasSpilled, !isOfIndex(operation) {
       do { try settleFates(of: &operation.documents, in: transaction) } catch {
         complete(operation, tablet.answer(for: .storage(error)))

@@ -22,9 +22,10 @@ struct RowStore: Sendable {
   }
 
   /// - Parameter mark: where streams of changes are to place the rows, if that is earlier than now.
+  /// - Parameter areEarly: whether some of the rows may lie in a region that is not theirs.
   /// - Throws: 23505 or 23P01 for a claim that is refused.
   func write(
-    _ changes: [RowChange], _ parts: Parts = .all, behind mark: SavepointMark? = nil, in session: SessionContext? = nil
+    _ changes: [RowChange], _ parts: Parts = .all, behind mark: SavepointMark? = nil, in session: SessionContext? = nil, areEarly: Bool = false
   ) async throws(SQLError) {
     var models: [TableID: IndexModels] = [:]
     for index in writes.indexes where index.entries.hasModels && !parts.isDisjoint(with: .indexes) {
@@ -33,6 +34,7 @@ struct RowStore: Sendable {
     }
     var own = try writes.writes(of: changes, parts, models: models)
     own.batch.number(as: (mark ?? keyValues.mark()).sequence + 1)
+    if areEarly, keyValues.base.catalog.clusterVersion >= ClusterVersion.earlyRows { own.batch.markEarly() }
     if let session { own.batch.check(table.id, in: session) }
     if !own.rekeyed.isEmpty {
       _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)

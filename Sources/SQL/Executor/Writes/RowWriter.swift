@@ -342,8 +342,11 @@ final class RowWriter {
       sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)
     }
     if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
-    try await store.write(
-      changes, parts, behind: heldSince, in: store.writes.hasStableChecks ? executor.evaluation.session : nil)
+    let areEarly = try placer?.noteWrite(of: changes) == true
+    do throws(SQLError) {
+      try await store.write(
+        changes, parts, behind: heldSince, in: store.writes.hasStableChecks ? executor.evaluation.session : nil, areEarly: areEarly)
+    } catch { throw placer?.explained(error) ?? error }
     lastWrite = store.keyValues.mark()
   }
 

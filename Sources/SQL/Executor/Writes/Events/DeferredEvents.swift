@@ -13,6 +13,7 @@ package final class DeferredEvents: @unchecked Sendable {
     fileprivate var entryCount = 0
     fileprivate var takenCount = 0
     fileprivate var modes = Modes()
+    fileprivate var hasEarlyRows = false
 
     /// The beginning of the transaction.
     package init() {}
@@ -32,6 +33,8 @@ package final class DeferredEvents: @unchecked Sendable {
   private var modes = Modes()
   private var byteCount = 0
   package var scattered = ScatteredRows()
+  /// Whether it has written a row before its parent, into a region that may be forbidden to that row.
+  var hasEarlyRows = false
   private let budget: MemoryBudget?
   /// Most transactions defer nothing.
   private lazy var memory = MemoryShare(of: budget)
@@ -61,11 +64,13 @@ package final class DeferredEvents: @unchecked Sendable {
   package var mark: Mark {
     var mark = Mark()
     (mark.entryCount, mark.takenCount, mark.modes) = (entries.count, taken.count, modes)
+    mark.hasEarlyRows = hasEarlyRows
     return mark
   }
 
   package func rollBack(to mark: Mark) {
     modes = mark.modes
+    hasEarlyRows = mark.hasEarlyRows
     if taken.count > mark.takenCount {
       pending = (pending + taken[mark.takenCount...]).sorted()
       taken.removeSubrange(mark.takenCount...)

@@ -2,6 +2,7 @@ import KeyValueLayer
 import Keys
 import Operations
 import Schema
+import SessionState
 import Values
 
 /// Moves the rows of regional tables to the regions of their parents, and then the rows that follow these.
@@ -101,7 +102,10 @@ struct RowGathering {
     }
     let began = keyValues.mark()
     executor.limits.spillSources?.add(table.allKeys, in: executor.catalog)
-    try await store.write(changes)
+    // The parent may itself wait for its own.
+    let node = ProcessID.node(of: executor.facts.processID)
+    let areEarly = statement.deferred.hasEarlyRows && executor.catalog.region(of: table, writtenAt: node)?.partition?.number == home
+    try await store.write(changes, areEarly: areEarly)
     if !changes.isEmpty { executor.rowLockFlag?.noteMove(in: table.id, before: keyValues.mark()) }
     for change in changes {
       statement.deferred.scattered.note(change, of: table, followed: table.keyPositions)

@@ -9,7 +9,7 @@ import Values
 ///
 /// A row lies with its parent, which it locks. Without a parent it goes to the writer's region if it is new, and else stays.
 /// If its parent comes later, it waits there in the memory of a leader, and leaves no trace (`TabletLeader.committedWrites`).
-struct RowPlacer {
+final class RowPlacer {
   private let table: TableDescriptor
   private let position: Int
   private let ownNumber: Int16
@@ -19,11 +19,10 @@ struct RowPlacer {
   private let settings: Settings
   /// Whether the rule of another region keeps its rows from the nodes of the writer's.
   private let isOwnRestricted: Bool
-
-  /// Half of what a crowded leader keeps of a transaction before it spills to its disk.
-  private static let earlyBytesMax = 2 << 20
-  /// What a leader counts for a row or an index entry beside its values, and later for the tombstone.
-  private static let bytesPerWrite = 320
+  /// The keys of the last new rows that have found no parent. `ON CONFLICT` may skip them.
+  private var earlyKeys: Set<[UInt8]> = []
+  /// The first such row that it has written, if the row's parent cannot come before its check.
+  private var orphan: Row?
 
   /// Nil for any other table.
   init?(for table: TableDescriptor, _ executor: Executor) throws(SQLError) {
@@ -47,6 +46,7 @@ struct RowPlacer {
   func placed(_ given: [RowChange]) async throws(SQLError) -> [RowChange] {
     var changes = given
     for place in changes.indices where changes[place].old == nil { changes[place].new?[position] = .int2(ownNumber) }
+    if !earlyKeys.isEmpty, changes.contains(where: { $0.old == nil }) { earlyKeys = [] }
     if isOwnRestricted, settings.refusesUnplacedRows, changes.contains(where: { $0.old == nil && !refers($0) }) {
       throw .restoreWithoutRegions(of: table)
     }
@@ -67,7 +67,7 @@ struct RowPlacer {
     for (offset, place) in places.enumerated() {
       if let number = numbers[offset] { changes[place].new?[position] = .int2(number) }
       if numbers[offset] == nil, changes[place].old == nil, isOwnRestricted {
-        try count(early: rows[offset], locator.keys)
+        earlyKeys.insert(try table.documentKey(for: rows[offset]))
       }
       if numbers[offset] == nil || numbers[offset] != seen[offset] {
         statement.deferred.scattered.note(strayIn: changes[place].new.flatMap(table.partitionNumber))
@@ -81,16 +81,30 @@ struct RowPlacer {
     return !key.values(in: new).contains(where: \.isNull)
   }
 
-  /// - Throws: 54000 where the row could reach a disk before its parent comes, or 23503 if no parent can come.
-  private func count(early row: Row, _ keys: ReferencedKeys) throws(SQLError) {
-    statement.deferred.scattered.earlyBytes += row.sizeEstimate + (1 + table.indexes.count) * Self.bytesPerWrite
-    guard statement.deferred.scattered.earlyBytes > Self.earlyBytesMax else { return }
-    guard key?.deferral.isDeferrable == true || statement.hasParts || settings.isReplica else {
-      throw keys.missing(for: row)
+  /// Comes before placed rows are written.
+  /// - Returns: whether the leaders have to keep them off their disks. That also holds for the children of an early row.
+  func noteWrite(of changes: [RowChange]) throws(SQLError) -> Bool {
+    guard isOwnRestricted, !earlyKeys.isEmpty || statement.deferred.hasEarlyRows else { return false }
+    let own = changes.compactMap(\.new).filter { table.partitionNumber(of: $0) == ownNumber }
+    for row in own where orphan == nil && !earlyKeys.isEmpty {
+      guard earlyKeys.contains(try table.documentKey(for: row)) else { continue }
+      statement.deferred.hasEarlyRows = true
+      guard key?.deferral.isDeferrable == false, !statement.hasParts, !settings.isReplica else { break }
+      orphan = row
     }
-    throw SQLError(
-      .programLimitExceeded, "too many rows of table \"\(table.name)\" come before their parents",
-      detail: "The region of such a row is not known, and it must not reach a disk meanwhile.",
-      hint: "Insert the parents first.")
+    return statement.deferred.hasEarlyRows && !own.isEmpty
   }
+
+  /// A leader ends a large statement soon after its first early row. Where that row's check would have failed, this is the error.
+  func explained(_ error: SQLError) -> SQLError {
+    guard error.state == .programLimitExceeded, let orphan, let key,
+      let keys = try? ReferencedKeys(of: key, on: table, in: keyValues.base.catalog)
+    else { return error }
+    return keys.missing(for: orphan)
+  }
+}
+
+extension ClusterVersion {
+  /// `TableMutation.hasEarlyRows`.
+  static let earlyRows: UInt32 = 15
 }

@@ -10,9 +10,6 @@ package struct ScatteredRows: Sendable {
   private var vacated: Set<Int16> = []
   private var taken: Set<Int16> = []
 
-  /// What the leaders hold of the rows that came before their parents, into a region that may be forbidden to them.
-  var earlyBytes = 0
-
   var numbers: Set<Int16> { strays.union(vacated.filter { number in taken.contains { $0 != number } }) }
 
   package var isEmpty: Bool { strays.isEmpty && (vacated.isEmpty || numbers.isEmpty) }
