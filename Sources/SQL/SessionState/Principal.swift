@@ -57,7 +57,15 @@ extension CatalogSnapshot {
   /// privileges it only inherits, and code whose authors are unrelated runs as `PUBLIC`.
   package func bearersMayWriteCode(of role: RoleID, inDatabase database: String) -> Bool {
     if role == .everyone { return roleObject(named: Self.granteeOfTokens) != nil }
-    return tokensReach(role == .databaseOwner ? databaseObject(named: database).access.owner : role, by: .membership)
+    let role = role == .databaseOwner ? databaseObject(named: database).access.owner : role
+    if let own = roleObject(role)?.role, own.hadBearers, !own.isSuperuser { return true }
+    return tokensReach(role, by: .membership)
+  }
+
+  /// The roles whose code the bearers of tokens can write now.
+  package var rolesOfBearers: [RoleID] {
+    let members = roleObject(named: Self.granteeOfTokens).map { roles(of: $0.id, by: .membership) } ?? []
+    return members.filter { tokensReach($0, by: .membership) }
   }
 
   private func tokensReach(_ role: RoleID, by use: RoleDescriptor.Use) -> Bool {
@@ -67,6 +75,15 @@ extension CatalogSnapshot {
     // A member of a superuser's role can become that role, or change its functions.
     return roles(of: role, by: .membership).allSatisfy { roleObject($0)?.role?.isSuperuser != true }
   }
+}
+
+extension RoleDescriptor {
+  /// Whether tokens have reached the role earlier. The mark is a setting, so dumps keep it, and an administrator can reset it.
+  package var hadBearers: Bool { settings.contains { $0.name == TokenClaims.markOfFormerRole } }
+}
+
+extension TokenClaims {
+  package static let markOfFormerRole = "request.jwt.had_bearers"
 }
 
 extension SessionFacts {

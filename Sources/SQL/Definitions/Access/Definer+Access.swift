@@ -52,8 +52,9 @@ extension Definer {
 
   /// Stores the access of objects, and shared objects whole.
   /// - Parameter changes: of a statement that has further steps.
-  func store(_ objects: [TableDescriptor], by command: String, in changes: SchemaChanges? = nil) async throws(SQLError)
+  func store(_ given: [TableDescriptor], by command: String, in changes: SchemaChanges? = nil) async throws(SQLError)
   {
+    let objects = markingFormerRolesOfBearers(given)
     if objects.isEmpty { return }
     let isAccessAlone = !objects.contains(where: \.isShared)
     let changes =

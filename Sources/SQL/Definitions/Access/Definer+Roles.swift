@@ -78,15 +78,6 @@ extension Definer {
     return object
   }
 
-  /// The bearers of tokens share their role. A password would outlast the token, and a stored setting would reach the others.
-  private func requireNoBearer(of role: TableDescriptor) throws(SQLError) {
-    guard facts.hasTokenLimits(settings, catalog) else { return }
-    let isShared = catalog.bearersMayWriteCode(of: role.id, inDatabase: facts.record(ofDatabase: facts.database))
-    let isOwn = role.id == settings.role || role.id == settings.sessionRole
-    guard isOwn || isShared && !rights.isSuperuser && rights.isMember(of: role.id) else { return }
-    throw .denied("permission denied to alter role \"\(role.name)\" with a token")
-  }
-
   func renamed(role name: String, to new: String) throws(SQLError) -> TableDescriptor {
     var object = try role(.named(name))
     if object.id == settings.sessionRole { throw SQLError(.featureNotSupported, "session user cannot be renamed") }
@@ -132,7 +123,11 @@ extension Definer {
       if !ids.contains(object.id) { ids.append(object.id) }
     }
     // Memberships and settings that name the role stay behind. They mean nothing: no role gets its id again.
-    if !ids.isEmpty { try await schemaChanges("DROP ROLE").change(.dropObjects(ids, cascade: false)) }
+    if ids.isEmpty { return }
+    let marked = markingFormerRolesOfBearers([], dropping: ids)
+    let changes = try schemaChanges("DROP ROLE", isOneStep: marked.isEmpty)
+    try await store(marked, by: "DROP ROLE", in: changes)
+    try await changes.change(.dropObjects(ids, cascade: false))
   }
 
   private func requireFree(role name: String) throws(SQLError) {
@@ -155,6 +150,7 @@ extension Definer {
         throw SQLError(.syntaxError, "conflicting or redundant options", at: option.location)
       }
       let isOn = option.value == .text("true")
+      if option.name == "password" || option.name == "canlogin" && isOn { try requireNoBearer(to: "give a role a login") }
       switch (option.name, option.value) {
       case ("superuser", _): role.isSuperuser = isOn
       case ("inherit", _): role.set(inherits: isOn, in: facts.dialect)

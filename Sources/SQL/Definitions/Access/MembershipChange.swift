@@ -29,6 +29,7 @@ struct MembershipChange {
 
   /// The members as the statement leaves them.
   func members() async throws(SQLError) -> [TableDescriptor] {
+    if change.isGrant { try definer.requireNoBearer(to: "grant a role") }
     var members: [TableDescriptor] = []
     for syntax in change.members {
       let member = try definer.role(syntax)
