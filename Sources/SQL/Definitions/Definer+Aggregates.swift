@@ -51,7 +51,7 @@ extension Definer {
     function.declaredResult = final == nil ? state.declared : ofFinal?.declaredResult
     let ids = Set([step, final].compactMap { $0.map { TableID($0.id) } }).filter { catalog.tables[$0] != nil }
     function.dependencies = ids.sorted().map { ViewDefinition.Dependency(relation: $0, columns: []) }
-    let schema = try TableBuilder.targetSchema(syntax.name, context)
+    let schema = try schema(ofNew: syntax.name).value
     var object = TableDescriptor(.function(function), schema: schema, name: function.objectName)
     object.traits.aggregate = AggregateDefinition(
       step: step.id, final: final?.id, state: stateType, initial: syntax.initial)

@@ -13,7 +13,9 @@ extension Definer {
   package func createIndex(_ syntax: CreateIndexSyntax) async throws(SQLError) {
     let changes = try schemaChanges("CREATE INDEX")
     let context = bindingContext()
-    if let object = context.object(syntax.relation), object.partition != nil {
+    let named = try target(syntax.relation)?.value
+    if let named { _ = try authorize(creatingIn: named.schema) }
+    if let object = named, object.partition != nil {
       return try await createIndex(syntax, onPartition: object, changes)
     }
     let table: TableDescriptor
@@ -50,6 +52,7 @@ extension Definer {
     var ofPartitions: [RelationSyntax] = []
     for relation in relations {
       if let (object, held) = partitionIndex(relation) {
+        _ = try authorize(dropping: object)
         try requireDroppable(held, of: object)
         ofPartitions.append(relation)
         continue
@@ -57,11 +60,15 @@ extension Definer {
       let schemas = bindingContext().schemas(of: relation)
       let found = schemas.lazy.compactMap { catalog.relation(schema: $0, name: relation.name) }.first
       guard let found else {
-        if let table = primaryKeyTable(relation) { throw .neededByConstraint(relation.name, on: table) }
+        if let table = primaryKeyTable(relation) {
+          _ = try authorize(dropping: table)
+          throw .neededByConstraint(relation.name, on: table)
+        }
         guard ifExists else { throw SQLError(.undefinedObject, "index \"\(relation.name)\" does not exist") }
         try await skip("index \"\(relation.name)\" does not exist")
         continue
       }
+      _ = try authorize(dropping: found)
       guard let base = found.indexedTable, let table = catalog.tables[base],
         let index = table.index(relation: found.id)
       else {
@@ -72,7 +79,10 @@ extension Definer {
       if !dropped.contains(where: { $0.index.relation == index.relation }) { dropped.append((table, index)) }
     }
     for relation in ofPartitions {
-      if let (object, held) = partitionIndex(relation) { try await drop(held, of: object, changes) }
+      // The drop of one index may have changed or taken another.
+      guard let (object, held) = partitionIndex(relation) else { continue }
+      _ = try authorize(dropping: object)
+      try await drop(held, of: object, changes)
     }
     for (table, index) in dropped { try await drop(index, of: table, cascade: cascade, changes) }
   }

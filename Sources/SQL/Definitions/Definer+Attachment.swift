@@ -53,7 +53,7 @@ extension Definer {
 
   private func attached(_ relation: RelationSyntax, to table: TableDescriptor) throws(SQLError) -> TableDescriptor {
     let context = bindingContext()
-    if let object = context.object(relation) {
+    if let object = try target(relation)?.value {
       if object.partition != nil { throw SQLError(.wrongObjectType, "\"\(object.name)\" is already a partition") }
       guard object.syntaxType == .table else { throw SQLError(.wrongObjectType, "\"\(object.name)\" is not a table") }
     }

@@ -52,7 +52,8 @@ extension Definer {
     case .rename(let rename) where rename.type != .schema: (relation, command) = (rename.relation, "ALTER TABLE")
     default: return
     }
-    guard let object = bindingContext().object(relation),
+    // Only an owner may wait. The name of a partition's index may also be that of a relation in a later schema.
+    guard partitionIndex(relation) == nil, let object = try target(relation)?.value,
       dataPlane.catalog.holder(of: object.id, besides: session.openTransaction?.id) != nil
     else { return }
     // The end of that transaction makes this change stale.

@@ -24,7 +24,7 @@ extension Definer {
     _ name: RelationSyntax, _ change: DomainChangeSyntax
   ) async throws(SQLError) {
     let changes = try schemaChanges("ALTER DOMAIN", isOneStep: false)
-    guard let found = try await object(name, .domain, ifExists: false), var domain = found.domain else { return }
+    guard let found = try await target(name, .domain, ifExists: false)?.value, var domain = found.domain else { return }
     let builder = DomainBuilder(context: bindingContext(), name: found.name)
     func place(of constraint: String) throws(SQLError) -> Int {
       if let place = domain.checks.firstIndex(where: { $0.name == constraint }) { return place }

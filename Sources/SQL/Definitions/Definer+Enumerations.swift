@@ -40,7 +40,7 @@ extension Definer {
     _ name: RelationSyntax, _ change: EnumerationChangeSyntax
   ) async throws(SQLError) {
     let changes = try schemaChanges("ALTER TYPE", isOneStep: false)
-    guard let found = try await object(name, .type, ifExists: false) else { return }
+    guard let found = try await target(name, .type, ifExists: false)?.value else { return }
     guard found.labels != nil else { throw SQLError(.wrongObjectType, "\(found.name) is not an enum") }
     if case .add(let label, _, _, ifNotExists: true) = change,
       found.labels?.contains(where: { $0.name == label }) ?? false

@@ -24,7 +24,7 @@ extension Definer {
           "a backslash in a plain string of a function's body under standard_conforming_strings = off",
           hint: "Write the string as E'…'.")
       }
-      let schema = try TableBuilder.targetSchema(syntax.name, context)
+      let schema = try schema(ofNew: syntax.name).value
       let function = try FunctionBuilder(
         context: context, skipsBody: try settings.value("check_function_bodies") == "off",
         bindsPrograms: try settings.value("apus.check_plpgsql") == "on"
@@ -59,13 +59,14 @@ extension Definer {
     if (try? function(name)) == nil, let member = try ExtensionMember(name, bindingContext()) {
       return try await member.alter(change, by: rights, changes)
     }
-    guard let found = try function(name), var function = found.function else { return }
+    guard let found = try target(name)?.value, var function = found.function else { return }
     function.name = change.name ?? function.name
     try apply(change, to: &function)
     let copies = try FunctionCopies(of: found, becoming: function, in: catalog)
     if !copies.holders.isEmpty { changes = try schemaChanges("ALTER FUNCTION", isOneStep: false) }
     let schema = try TableBuilder.targetSchema(
       RelationSyntax(schema: change.schema ?? found.schema, name: function.name), bindingContext())
+    if change.name != nil || change.schema != nil { _ = try authorize(creatingIn: schema) }
     if let other = catalog.relation(schema: schema, name: function.objectName), other.id != found.id {
       throw Self.existing(function)
     }

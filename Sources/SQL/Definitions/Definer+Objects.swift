@@ -139,7 +139,8 @@ extension Definer {
   package func rename(_ rename: RenameSyntax) async throws(SQLError) {
     let changes = try schemaChanges("ALTER \(rename.type.rawValue.uppercased())", isOneStep: false)
     if rename.type == .schema {
-      guard let schema = try await object(rename.relation, .schema, ifExists: false) else { return }
+      guard let schema = try await target(rename.relation, .schema, ifExists: false)?.value else { return }
+      try rights.require(.create, on: ownDatabase)
       guard !rename.name.utf8.starts(with: "pg_".utf8) else {
         throw SQLError(SQLState(code: "42939"), "unacceptable schema name \"\(rename.name)\"")
       }
@@ -150,16 +151,19 @@ extension Definer {
       // The standard access of a schema follows from its name.
       return try await changes.redefine(schema.id) { ($0.access, $0.name) = (schema.access, rename.name) }
     }
-    if rename.part == nil, [.index, .table].contains(rename.type), let (object, held) = partitionIndex(rename.relation)
+    if rename.part == nil, [.index, .table].contains(rename.type), let (object, held) = try target(partitionIndex: rename.relation)
     {
-      return try await self.rename(held, of: object, to: rename.name, changes)
+      _ = try authorize(creatingIn: object.value.schema)
+      return try await self.rename(held, of: object.value, to: rename.name, changes)
     }
-    if rename.type == .index, let table = primaryKeyTable(rename.relation) {
+    if rename.type == .index, let table = try target(primaryKey: rename.relation)?.value {
+      _ = try authorize(creatingIn: table.schema)
       return try await changes.redefine(table.id) { table throws(SQLError) in
         try table.renameConstraint(rename.relation.name, to: rename.name)
       }
     }
-    guard let named = try await altered(rename.relation, ifExists: rename.ifExists) else { return }
+    guard let named = try await altered(rename.relation, ifExists: rename.ifExists)?.value else { return }
+    if rename.part == nil, !named.isType { _ = try authorize(creatingIn: named.schema) }
     let isCheck = rename.type == .constraint && named.checks.contains { $0.name == rename.part }
     let recurses = !rename.relation.isOnly && (rename.type == .column || isCheck)
     let found = try authorize(changing: named, withPartitions: recurses).value
@@ -221,8 +225,8 @@ extension Definer {
   /// Any relation of a user: `ALTER TABLE` renames them all.
   private func altered(
     _ relation: RelationSyntax, ifExists: Bool
-  ) async throws(SQLError) -> TableDescriptor? {
-    if let found = bindingContext().object(relation) { return found }
+  ) async throws(SQLError) -> Authorized<TableDescriptor>? {
+    if let found = try target(relation) { return found }
     let missing = "relation \"\(relation.name)\" does not exist"
     guard ifExists else { throw SQLError(.undefinedTable, missing) }
     try await skip(missing)
@@ -233,7 +237,7 @@ extension Definer {
     _ relation: RelationSyntax, schema: String, ifExists: Bool
   ) async throws(SQLError) {
     let changes = try schemaChanges("ALTER TABLE", isOneStep: false)
-    guard let found = try await altered(relation, ifExists: ifExists) else { return }
+    guard let found = try await altered(relation, ifExists: ifExists)?.value else { return }
     if let owner = found.sequenceOwner, let table = changes.catalog.tables[owner.table] {
       throw SQLError(
         .featureNotSupported, "cannot move an owned sequence into another schema",
@@ -242,8 +246,8 @@ extension Definer {
     guard !found.isTemporary, !schema.hasPrefix(TemporarySchema.alias) else {
       throw SQLError(.featureNotSupported, "cannot move objects into or out of temporary schemas")
     }
-    _ = try TableBuilder.targetSchema(RelationSyntax(schema: schema, name: found.name), bindingContext())
-    try await changes.redefine(found.id) { $0.schema = schema }
+    let new = try self.schema(ofNew: RelationSyntax(schema: schema, name: found.name)).value
+    try await changes.redefine(found.id) { $0.schema = new }
   }
 
   // MARK: - COMMENT
@@ -252,13 +256,13 @@ extension Definer {
     if try await commentWithSharding(comment) { return }
     let changes = try schemaChanges("COMMENT")
     if try await self.comment(onPart: comment, changes) { return }
-    if comment.type == .index, let table = primaryKeyTable(comment.relation) {
+    if comment.type == .index, let table = try target(primaryKey: comment.relation)?.value {
       return try await changes.redefine(table.id) { $0.comments[.primaryKeyIndex] = comment.text }
     }
     let found: TableDescriptor
     switch comment.type {
     case .column, .constraint:
-      guard let relation = bindingContext().object(comment.relation) else {
+      guard let relation = try target(comment.relation)?.value else {
         throw SQLError(.undefinedTable, "relation \"\(comment.relation.name)\" does not exist")
       }
       if comment.type == .constraint {
@@ -266,10 +270,10 @@ extension Definer {
       }
       found = catalog.presented(changes.catalog.tables[relation.id] ?? relation)
     case .function:
-      guard let name = comment.function, let object = try function(name) else { return }
+      guard let name = comment.function, let object = try target(name)?.value else { return }
       found = object
     default:
-      guard let object = try await object(comment.relation, comment.type, ifExists: false) else { return }
+      guard let object = try await target(comment.relation, comment.type, ifExists: false)?.value else { return }
       found = object
     }
     var part = ObjectPart.whole

@@ -22,8 +22,9 @@ extension Definer {
         throw SQLError("42P17", "\"\(given.table.name)\" is not partitioned", at: given.table.location)
       }
       (table, parent) = found
+      _ = try authorize(changing: parent ?? table)
       own = try ownConstraints(syntax, context.catalog.presentedInTableOrder(parent ?? table))
-      let schema = try TableBuilder.targetSchema(syntax.relation, context)
+      let schema = try schema(ofNew: syntax.relation).value
       try table.requirePersistence(ofPartitionIn: schema, to: "create")
       if context.catalog.relation(schema: schema, name: syntax.relation.name) != nil {
         let existing = "relation \"\(syntax.relation.name)\" already exists"
@@ -46,10 +47,9 @@ extension Definer {
       }
       object = TableDescriptor(.partition(partition), schema: schema, name: syntax.relation.name)
     } catch { throw error.located(in: sourceText) }
-    object.tablespace = syntax.tablespace == nil ? (parent ?? table).tablespace : databaseTablespace
-    if object.tablespace == databaseTablespace {
-      object.tablespace = try tablespace(named: syntax.tablespace)
-    }
+    let above = (parent ?? table).tablespace
+    let follows = syntax.tablespace == nil && above != databaseTablespace
+    object.tablespace = try (follows ? authorize(following: above) : tablespace(named: syntax.tablespace)).value
     let hasDefault = builder.siblings.contains { $0.partition?.condition == nil }
     // A transaction shuts out the writers that would not ask the new partition for their keys.
     let hasGlobalKey = table.indexes.contains(where: \.isGlobal)

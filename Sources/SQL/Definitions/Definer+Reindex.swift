@@ -73,7 +73,9 @@ extension Definer {
     switch target {
     case .index(let relation): return try index(named: relation).map { [$0] } ?? []
     case .table(let relation):
-      if let object = context.object(relation), object.partition != nil { return indexes(ofPartition: object) }
+      if let named = context.object(relation), try authorize(maintaining: named).value.partition != nil {
+        return indexes(ofPartition: named)
+      }
       // A system relation has no index. `reindexdb` names those of `information_schema`.
       if case .view = try context.relation(relation) { return [] }
       return try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
@@ -100,10 +102,12 @@ extension Definer {
   /// - Returns: nil for a primary key that the rows lie in.
   private func index(named relation: RelationSyntax) throws(SQLError) -> IndexDescriptor? {
     if let (object, held) = partitionIndex(relation) {
-      return indexes(ofPartition: object).first { $0.name == held.part.source }
+      return indexes(ofPartition: try authorize(maintaining: object).value).first { $0.name == held.part.source }
     }
     let context = bindingContext()
-    if let found = context.object(relation), let table = found.indexedTable {
+    if let named = context.object(relation) ?? primaryKeyTable(relation),
+      case let found = try authorize(maintaining: named).value, let table = found.indexedTable
+    {
       return catalog.tables[table]?.index(relation: found.id)
     }
     if context.schemas(of: relation).contains(where: { context.catalog.hasIndex(named: relation.name, in: $0) }) {

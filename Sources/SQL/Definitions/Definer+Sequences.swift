@@ -12,7 +12,7 @@ extension Definer {
     let changes = try schemaChanges("CREATE SEQUENCE", isOneStep: !options.contains { $0.name == "restart" })
     let context = bindingContext()
     do throws(SQLError) {
-      let schema = try TableBuilder.targetSchema(relation, context)
+      let schema = try schema(ofNew: relation).value
       if context.catalog.relation(schema: schema, name: relation.name) != nil {
         let existing = "relation \"\(relation.name)\" already exists"
         guard ifNotExists else { throw SQLError(.duplicateTable, existing) }
@@ -38,7 +38,7 @@ extension Definer {
     let relation = RelationSyntax(schema: names.count > 2 ? names[names.count - 3] : nil, name: names[names.count - 2])
     let context = bindingContext()
     let table =
-      if let object = context.object(relation), object.partition != nil { catalog.presented(object) } else {
+      if let object = try target(relation)?.value, object.partition != nil { catalog.presented(object) } else {
         try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: [])).table(relation)
       }
     guard table.schema == schema else {
@@ -50,7 +50,7 @@ extension Definer {
 
   func alterSequence(_ relation: RelationSyntax, _ options: [OptionSyntax], ifExists: Bool) async throws(SQLError) {
     let changes = try schemaChanges("ALTER SEQUENCE", isOneStep: false)
-    guard let found = try await object(relation, .sequence, ifExists: ifExists) else { return }
+    guard let found = try await target(relation, .sequence, ifExists: ifExists)?.value else { return }
     try await alterSequence(found.id, options, changes)
   }
 

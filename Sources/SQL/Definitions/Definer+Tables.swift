@@ -30,6 +30,7 @@ extension Definer {
     do {
       (table, inherited) = try TableBuilder.build(syntax, context: context)
     } catch { throw error.located(in: sourceText) }
+    table.name.schema = try authorize(creatingIn: table.name.schema).value
     table.tablespace = try tablespace(named: syntax.tablespace, for: syntax.relation)
     if context.catalog.relation(schema: table.name.schema, name: table.name.name) != nil {
       let existing = "relation \"\(table.name.name)\" already exists"
@@ -117,7 +118,7 @@ extension Definer {
     let binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
     var table: TableDescriptor
     do throws(SQLError) {
-      table = try binder.table(relation)
+      table = try authorize(changing: try binder.table(relation)).value
     } catch {
       if ifExists, error.state == .undefinedTable {
         try await skip("relation \"\(relation.name)\" does not exist")

@@ -28,8 +28,9 @@ extension Definer {
   /// Has a table or index lie elsewhere from now on. Outside of colocation groups its replicas move while it is used, and no row is
   /// rewritten.
   func setTablespace(
-    of relation: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges
+    of relation: TableDescriptor, to authorized: Authorized<TableID>, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    let tablespace = authorized.value
     guard relation.isStored || relation.partition != nil else {
       throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table or index")
     }
@@ -76,16 +77,9 @@ extension Definer {
 
   var databaseTablespace: TableID { facts.databaseObject(in: catalog).tablespace }
 
-  /// Where a new table or index goes.
-  /// - Parameter given: as the statement says; nil for the setting `default_tablespace`.
-  package func tablespace(named given: String?) throws(SQLError) -> TableID {
-    let name = if let given { given } else { try settings.value("default_tablespace") }
-    return name.isEmpty ? databaseTablespace : try catalog.tablespaceID(named: name)
-  }
-
-  /// The same for a table. A temporary one goes to its session's region, if a tablespace lies there.
+  /// Where a new table goes. A temporary one goes to its session's region, if a tablespace lies there.
   func tablespace(named given: String?, for table: RelationSyntax) throws(SQLError) -> TableID {
-    let usual = try tablespace(named: given)
+    let usual = try tablespace(named: given).value
     guard given == nil, usual == databaseTablespace, bindingContext().isTemporary(new: table),
       let node = catalog.nodes[ProcessID.node(of: facts.processID)],
       catalog.nodes.values.contains(where: { $0.regionName != node.regionName })

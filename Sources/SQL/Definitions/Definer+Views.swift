@@ -29,7 +29,7 @@ extension Definer {
       try syntax.query.requireNoChanges()
       let plan = try await bind(query: syntax.query, in: context)
       let dependencies = names.dependencies(in: context.catalog)
-      var schema = try TableBuilder.targetSchema(syntax.relation, context)
+      var schema = try schema(ofNew: syntax.relation).value
       if let own = context.temporarySchema, schema != own,
         dependencies.contains(where: { context.catalog.tables[$0.relation]?.isTemporary ?? false })
       {
@@ -43,6 +43,7 @@ extension Definer {
         guard syntax.replaces else {
           throw SQLError(.duplicateTable, "relation \"\(syntax.relation.name)\" already exists")
         }
+        _ = try authorize(changing: replaced)
         guard replaced.view != nil, !replaced.isStored else {
           throw SQLError(.wrongObjectType, "\"\(replaced.name)\" is not a view")
         }
@@ -145,7 +146,7 @@ extension Definer {
     var view: ViewDefinition?
     var domains: [Int: ColumnDomain] = [:]
     do throws(SQLError) {
-      let schema = try TableBuilder.targetSchema(syntax.relation, context)
+      let schema = try schema(ofNew: syntax.relation).value
       if context.catalog.relation(schema: schema, name: syntax.relation.name) != nil {
         let existing = "relation \"\(syntax.relation.name)\" already exists"
         guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
@@ -229,9 +230,10 @@ extension Definer {
     _ relation: RelationSyntax, isConcurrent: Bool, isFilled: Bool
   ) async throws(SQLError) {
     let changes = try schemaChanges("REFRESH MATERIALIZED VIEW", isOneStep: false)
-    guard let found = bindingContext().object(relation) else {
+    guard let named = bindingContext().object(relation) else {
       throw SQLError(.undefinedTable, "relation \"\(relation.name)\" does not exist")
     }
+    let found = try authorize(maintaining: named).value
     guard case .materializedView(let view, let wasPopulated) = found.kind else {
       throw SQLError(.featureNotSupported, "\"\(found.name)\" is not a materialized view")
     }

@@ -40,12 +40,36 @@ extension Definer {
   }
 
   /// - Parameter withPartitions: for a change of columns or checks. The partitions share these, and each may have another owner.
-  func authorize(changing table: TableDescriptor, withPartitions: Bool) throws(SQLError) -> Authorized<TableDescriptor>
+  func authorize(changing table: TableDescriptor, withPartitions: Bool = false) throws(SQLError) -> Authorized<TableDescriptor>
   {
     for object in [table] + (withPartitions ? catalog.partitions(below: table) : []) {
       try rights.requireOwnership(of: object)
     }
     return Authorized(table)
+  }
+
+  /// For `REINDEX` and `REFRESH`.
+  func authorize(maintaining object: TableDescriptor) throws(SQLError) -> Authorized<TableDescriptor> {
+    if !rights.maintains(object) { try rights.requireOwnership(of: object) }
+    return Authorized(object)
+  }
+
+  func authorize(creatingIn schema: String) throws(SQLError) -> Authorized<String> {
+    if !rights.isSuperuser { try requireCreation(in: schema) }
+    return Authorized(schema)
+  }
+
+  func authorize(placingIn tablespace: TableID) throws(SQLError) -> Authorized<TableID> {
+    if tablespace != databaseTablespace {
+      try rights.require(.create, on: shown(catalog.tablespaceObject(tablespace)))
+    }
+    return Authorized(tablespace)
+  }
+
+  /// For a tablespace that follows from a table. Every owner may make a reference table, and add partitions to it.
+  func authorize(following tablespace: TableID) throws(SQLError) -> Authorized<TableID> {
+    let isReference = catalog.tablespaces[tablespace]?.name == TablespaceDescriptor.referenceName
+    return isReference ? Authorized(tablespace) : try authorize(placingIn: tablespace)
   }
 
   /// The owner of a schema may drop all that is in it. What depends on the object needs no privilege.
@@ -78,7 +102,7 @@ extension Definer {
   /// A regional table may stay in the tablespaces that it has.
   func authorize(_ layout: RegionLayout, of table: TableDescriptor) throws(SQLError) -> Authorized<RegionLayout> {
     let held = table.isRegional ? catalog.partitions(of: table).map(\.tablespace) : []
-    for tablespace in layout.tablespaces where !held.contains(tablespace) { try requireTablespace(tablespace) }
+    for tablespace in layout.tablespaces where !held.contains(tablespace) { _ = try authorize(placingIn: tablespace) }
     return Authorized(layout)
   }
 }

@@ -12,7 +12,7 @@ extension Definer {
   func change(_ syntax: PolicySyntax) async throws(SQLError) {
     // It waits for the table's writers, which were bound under the policies of before.
     let changes = try schemaChanges(syntax.command, isOneStep: false)
-    guard let table = bindingContext().object(syntax.table) else {
+    guard let table = try target(syntax.table)?.value else {
       let missing = "relation \"\(syntax.table.name)\" does not exist"
       if case .drop(ifExists: true) = syntax.change { return try await skip(missing) }
       throw SQLError(.undefinedTable, missing)

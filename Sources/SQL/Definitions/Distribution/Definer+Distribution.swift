@@ -25,7 +25,7 @@ extension Definer {
     }
     guard !table.isTemporary else { throw .unsupported("distributing a temporary table") }
     guard case .hash(let column, var tabletCount, let colocation) = distribution else {
-      let tablespace = try await referenceTablespace()
+      let tablespace = try authorize(following: try await referenceTablespace())
       for object in [table] + catalog.partitions(below: table) {
         try await setTablespace(of: object, to: tablespace, changes)
       }
@@ -95,7 +95,7 @@ extension Definer {
   /// - Returns: whether it is the comment by which a dump says how a table is sharded.
   func commentWithSharding(_ comment: CommentSyntax) async throws(SQLError) -> Bool {
     guard comment.type == .table, let parts = comment.text.map(DumpedSharding.parts), let sharding = parts.sharding,
-      let found = bindingContext().object(comment.relation), found.isTable, found.syntaxType == .table,
+      let found = try target(comment.relation)?.value, found.isTable, found.syntaxType == .table,
       !found.isDivided, let script = try? SQLParser.parse(sharding)
     else { return false }
     try requireUpgradedCluster(for: "dumps of sharded tables")

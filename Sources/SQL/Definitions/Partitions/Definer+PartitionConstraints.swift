@@ -205,9 +205,9 @@ extension Definer {
   func comment(onPart comment: CommentSyntax, _ changes: SchemaChanges) async throws(SQLError) -> Bool {
     var found: (partition: TableDescriptor, held: HeldPart)?
     if comment.type == .index {
-      found = partitionIndex(comment.relation)
+      found = try target(partitionIndex: comment.relation).map { ($0.partition.value, $0.held) }
       found?.held.part.indexComment = comment.text
-    } else if comment.type == .constraint, let object = bindingContext().object(comment.relation) {
+    } else if comment.type == .constraint, let object = try target(comment.relation)?.value {
       found = constraint(named: comment.part ?? "", of: object).map { (object, $0) }
       found?.held.part.constraintComment = comment.text
     }

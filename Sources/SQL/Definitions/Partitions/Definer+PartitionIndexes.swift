@@ -142,14 +142,18 @@ extension Definer {
   // MARK: - ALTER INDEX … ATTACH PARTITION
 
   func attachIndex(_ relation: RelationSyntax, to above: RelationSyntax) async throws(SQLError) {
-    let (parent, source, role) = try divided(index: above)
+    for name in [relation, above] { try bindingContext().requireUsage(ofSchema: name.schema) }
+    let (owner, source, role) = try divided(index: above)
+    let parent = try authorize(changing: owner).value
     let changes = try schemaChanges("ALTER INDEX", isOneStep: false)
     let table = try await changes.lock(parent.partition?.table ?? parent.id)
     func refusal(_ state: SQLState, _ detail: String) -> SQLError {
       SQLError(
         state, "cannot attach index \"\(relation.name)\" as a partition of index \"\(above.name)\"", detail: detail)
     }
-    guard let (object, held) = partitionIndex(relation), catalog.parent(of: object)?.id == parent.id else {
+    guard let (authorized, held) = try target(partitionIndex: relation), case let object = authorized.value,
+      catalog.parent(of: object)?.id == parent.id
+    else {
       guard isKnownIndex(relation) else { throw missingIndex(relation) }
       throw refusal(
         .objectNotInPrerequisiteState,

@@ -114,7 +114,7 @@ extension Definer {
   /// - Throws: 42710 where the name is taken there.
   func schema(ofNewType name: RelationSyntax) throws(SQLError) -> String {
     let context = bindingContext()
-    let schema = try TableBuilder.targetSchema(name, context)
+    let schema = try schema(ofNew: name).value
     guard context.catalog.relation(schema: schema, name: name.name) == nil else {
       throw SQLError(.duplicateObject, "type \"\(name.name)\" already exists")
     }

@@ -80,6 +80,23 @@ CREATE TRIGGER once BEFORE INSERT ON whole EXECUTE FUNCTION pass()
 ALTER TABLE whole DETACH PARTITION part
 DROP TABLE keys, part CASCADE -- fails
 DROP FUNCTION pass CASCADE -- fails
+-- An index of its own partition in an earlier schema gives it no right on a table of that name.
+RESET ROLE
+CREATE SCHEMA ia_own AUTHORIZATION ia_reader
+SET ROLE ia_reader
+CREATE TABLE ia_own.a (id int) PARTITION BY LIST (id)
+CREATE TABLE ia_own.b PARTITION OF ia_own.a DEFAULT
+CREATE INDEX friends ON ia_own.b (id)
+CREATE INDEX kinds ON ia_own.b (id)
+SET search_path = ia_own, feature_inherited_access
+DO $$BEGIN CREATE POLICY mine ON friends USING (true); EXCEPTION WHEN insufficient_privilege OR wrong_object_type THEN END$$
+DO $$BEGIN COMMENT ON TABLE friends IS 'mine'; EXCEPTION WHEN insufficient_privilege OR wrong_object_type THEN END$$
+DO $$BEGIN CREATE INDEX mine ON friends (name); EXCEPTION WHEN insufficient_privilege OR wrong_object_type THEN END$$
+DO $$BEGIN CREATE TABLE c (id int REFERENCES kinds); EXCEPTION WHEN insufficient_privilege OR wrong_object_type THEN END$$
+DO $$BEGIN ALTER TABLE friends SET SCHEMA ia_own; EXCEPTION WHEN OTHERS THEN END$$
+SET search_path = feature_inherited_access
+SELECT relname, relkind, obj_description(oid, 'pg_class') FROM pg_class WHERE relname IN ('friends', 'mine', 'c') AND relnamespace IN ('ia_own'::regnamespace, current_schema::regnamespace)
+SELECT count(*) FROM pg_policies WHERE tablename = 'friends' AND policyname = 'mine'
 RESET ROLE
 GRANT TRUNCATE ON ledger TO ia_reader
 SET ROLE ia_reader
