@@ -12,7 +12,10 @@ import Values
 package protocol SessionCalls: RelationVersions {
   /// The value of a function that a query calls for each row.
   func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum
-  /// The same for a function in FROM that returns a set: one row for each of its values.
+  /// Those of so many calls of `nextval`, in one request. Nil for NULL, and for one of the other sequences.
+  func nextValues(of name: Expression, count: Int, besides others: [TableID], _ context: EvaluationContext)
+    async throws(SQLError) -> [Int64]?
+  /// The same as `value` for a function in FROM that returns a set: one row for each of its values.
   func rows(of call: RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows
   /// Nil in a client's session.
   var codeRoles: CodeRoles? { get }

@@ -1,5 +1,6 @@
 import Coding
 import Expressions
+import Keys
 import Plan
 import Runtime
 import SessionState
@@ -73,6 +74,20 @@ final class AppliedSubquery {
       known[Self.key(of: values)] = result
     }
     return try result.value(for: row, executor.evaluation)
+  }
+
+  /// Whether it is `nextval` of one sequence, and every row calls it.
+  var drawsForEachRow: Bool {
+    guard case .call(.nextValue) = plan.kind, let name = plan.outer.first?.value else { return false }
+    let isUnguarded = plan.guards.allSatisfy { $0.isSame(as: .constant(.bool(true), .boolean)) }
+    return isUnguarded && !name.readsColumns && !name.isVolatile
+  }
+
+  /// The values of so many rows, where it `drawsForEachRow`. Nil for one of these sequences.
+  func nextValues(count: Int, besides others: [TableID]) async throws(SQLError) -> [Int64]? {
+    try Pace.checkCancellation()
+    return try await executor.calls?.nextValues(
+      of: plan.outer[0].value, count: count, besides: others, executor.evaluation)
   }
 
   private static func key(of values: Row) -> [UInt8] {

@@ -122,10 +122,15 @@ struct PlanCompiler {
       return { run, context, demand throws(SQLError) in
         let executor = try run.executor(context)
         // A call has to see the rows that its statement has written before it.
-        let isSingle = isRowByRow || demand.expected != nil || isOrdered && executor.writing != nil
+        let followsWrites = isOrdered && executor.writing != nil
+        let mayBatch = !isRowByRow && demand.expected == nil
+        let isSingle = !mayBatch || followsWrites
+        let defaults = followsWrites ? executor.writing?.soleDraws : []
+        let interleaved = mayBatch ? defaults : nil
         let applied = AppliedSubquery(call, at: types.count, executor, input.settled)
         return CallOperator(
-          try open(run, context, Demand(bound: demand.bound, expected: demand.expected)), applied, isRowByRow: isSingle)
+          try open(run, context, Demand(bound: demand.bound, expected: demand.expected)), applied, isRowByRow: isSingle,
+          batchesBesides: interleaved)
       }
     case .group(let grouping): return try opener(of: grouping, at: node, over: open, input)
     case .window(let calls):

@@ -91,7 +91,14 @@ final class InsertOperator: WriteOperator {
     self.inserter = inserter
     switch compiled.plan.source {
     case .values(let rows): values = rows[...]
-    case .query(let source, _): query = try await executor.open(source)
+    case .query(let source, let sources):
+      let plan = compiled.plan
+      if !inserter.isRowByRow, !statement.hasParts, plan.subqueries.isEmpty, plan.returning?.subqueries.isEmpty != false,
+        plan.checks.allSatisfy(\.subqueries.isEmpty)
+      {
+        statement.soleDraws = sources.flatMap(\.sequences)
+      }
+      query = try await executor.open(source)
     }
     return inserter
   }

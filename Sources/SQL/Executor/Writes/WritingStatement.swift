@@ -41,6 +41,8 @@ package final class WritingStatement: @unchecked Sendable {
   let moves: [RowMoves]
   /// Nil unless it inserts into a regional table.
   var generated: GeneratedValues?
+  /// Set where nothing uses a sequence between the rows of its query, but for defaults that take values of these.
+  var soleDraws: [TableID]?
   /// Whether each row is written before the next one is computed.
   private(set) var isRowByRow: Bool
   /// Whether it has several parts that read or write.

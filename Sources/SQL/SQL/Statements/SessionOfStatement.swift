@@ -52,6 +52,13 @@ extension SessionOfStatement: SessionCalls {
     try await SlotValues(context, of: caller, on: session.queryLoop, sink: sink).value(of: source, in: session)
   }
 
+  func nextValues(of name: Expression, count: Int, besides others: [TableID], _ context: EvaluationContext)
+    async throws(SQLError) -> [Int64]?
+  {
+    try await SlotValues(context, of: caller, on: session.queryLoop, sink: sink)
+      .nextValues(of: name, count: count, besides: others, in: session)
+  }
+
   func rows(of call: RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows {
     try await session.rows(of: call, arguments, from: caller, sink: sink)
   }

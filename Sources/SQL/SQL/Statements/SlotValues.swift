@@ -120,20 +120,7 @@ struct SlotValues {
         try await executor.require(domain, of: value)
       }
       return value
-    case .nextValue(let name):
-      guard let name = try await text(name) else { return .null }
-      let sequence = try session.sequence(named: name, needing: [.usage, .update], in: function)
-      if !sequence.isTemporary { try session.requireWritable("nextval()") }
-      let user = SequenceUser(
-        transaction: session.transaction?.data?.id,
-        lockTimeoutMilliseconds: UInt64(session.settings.lockTimeoutMilliseconds),
-        deadline: session.statementDeadline())
-      var values = session.recording.draws.repeated(1, of: sequence.id)
-      if values.isEmpty { values = try await session.dataPlane.nextValues(of: sequence.id, count: 1, for: user) }
-      session.recording.draws.note(values, of: sequence.id)
-      guard let value = values.first else { throw SQLError(.internalError, "no sequence value") }
-      session.sequenceValues.took(value, of: sequence.id)
-      return .int8(value)
+    case .nextValue(let name): return try await nextValues(of: name, count: 1, in: session)?.first.map(Datum.int8) ?? .null
     case .currentValue(let name):
       guard let name = try await text(name) else { return .null }
       let sequence = try session.sequence(named: name, needing: [.usage, .select], in: function)
@@ -244,6 +231,30 @@ struct SlotValues {
       }
       return .text(try session.settings.value(name))
     }
+  }
+
+  /// `nextval`, so many times.
+  /// - Returns: nil for NULL, and for one of the other sequences.
+  func nextValues(of name: Expression, count: Int, besides others: [TableID] = [], in session: isolated SQLSession)
+    async throws(SQLError) -> [Int64]?
+  {
+    try session.routines.endRegionalAttempt()
+    guard let name = try await text(name) else { return nil }
+    let sequence = try session.sequence(named: name, needing: [.usage, .update], in: function)
+    if others.contains(sequence.id) { return nil }
+    if !sequence.isTemporary { try session.requireWritable("nextval()") }
+    let user = SequenceUser(
+      transaction: session.transaction?.data?.id,
+      lockTimeoutMilliseconds: UInt64(session.settings.lockTimeoutMilliseconds), deadline: session.statementDeadline())
+    var values = session.recording.draws.repeated(count, of: sequence.id)
+    if values.count < count {
+      let new = try await session.dataPlane.nextValues(of: sequence.id, count: count - values.count, for: user)
+      values = values.isEmpty ? new : values + new
+    }
+    guard values.count == count, let last = values.last else { throw SQLError(.internalError, "too few sequence values") }
+    session.recording.draws.note(values, of: sequence.id)
+    session.sequenceValues.took(last, of: sequence.id)
+    return values
   }
 
   /// Of a function whose body is part of the statement. It can have no other clause than that of its path.

@@ -6,6 +6,9 @@ import SessionState
 struct StatementEffects {
   private let deferred: DeferredEvents.Mark
   private let drawCount: Int
+  /// How many functions run around the statement.
+  private let depth: Int
+  private let seededRandom: SeededRandom?
   private let ofRoutines: (channels: ChannelChanges.Mark, droppedAtCommit: [TableID], settings: Settings)?
   private var descriptors: [OpenLargeObjects.Descriptor?]?
 
@@ -13,6 +16,9 @@ struct StatementEffects {
   init(in session: isolated SQLSession, runsRoutines: Bool) {
     deferred = session.transaction?.deferred?.events.mark ?? DeferredEvents.Mark()
     drawCount = session.recording.draws.count
+    depth = session.routines.frames.count
+    session.sequenceValues.beginAttempt(at: depth)
+    seededRandom = session.seededRandom
     if runsRoutines, let transaction = session.transaction {
       ofRoutines = (transaction.channels.mark, transaction.droppedAtCommit, session.settings)
       descriptors = transaction.largeObjects?.descriptors
@@ -23,6 +29,8 @@ struct StatementEffects {
 
   func undo(in session: isolated SQLSession) {
     session.recording.draws.rollBack(to: drawCount)
+    session.sequenceValues.undoAttempt(at: depth)
+    session.seededRandom = seededRandom
     guard let transaction = session.transaction else { return }
     if let ofRoutines {
       transaction.channels.rollBack(to: ofRoutines.channels)
