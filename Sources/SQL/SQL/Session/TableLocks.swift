@@ -11,6 +11,7 @@ import Values
 enum TableLocks {
   /// A definition that could make an open reader of its table fail waits for that reader's transaction first.
   static func awaitReaders(before syntax: StatementSyntax, in session: isolated SQLSession) async throws(SQLError) {
+    if !session.dataPlane.catalog.pending.isEmpty { try await awaitHiddenIndexes(before: syntax, in: session) }
     guard syntax.changesSchema else { return }
     let locks = session.shownLocks()
     var awaited = SessionLocks.Origin.query
@@ -45,6 +46,32 @@ enum TableLocks {
     var isNoWait = false
     if case .lockTables(_, _, true) = syntax { isNoWait = true }
     try await awaitLocks(on: tables, upTo: awaited, isNoWait: isNoWait, in: session)
+  }
+
+  /// A migration hides the indexes that it drops or builds anew. Another definition of that table would skip or refuse them, so it waits first.
+  private static func awaitHiddenIndexes(before syntax: StatementSyntax, in session: isolated SQLSession)
+    async throws(SQLError)
+  {
+    let own = session.transaction?.data?.id
+    let held = session.dataPlane.catalog.pending.filter { $0.value.owner != own && !$0.value.hiddenIndexes.isEmpty }
+    if held.isEmpty { return }
+    let tables = held.keys.sorted().compactMap { session.catalog.tables[$0] }
+    let named = syntax.tables(indexedAmong: tables, session.bindingContext())
+    if named.isEmpty { return }
+    let timeout = UInt64(session.settings.lockTimeoutMilliseconds)
+    let options = TransactionOptions(lockTimeoutMilliseconds: timeout, processID: session.facts.processID)
+    // A statement that is alone must stay without a transaction, or it would block the table's writers.
+    let isAlone = session.isAlone
+    let data = isAlone ? session.dataPlane.begin(options) : try session.beginData()
+    var failure: SQLError?
+    for table in named where failure == nil {
+      do throws(SQLError) { try await data.willLock(table, deadline: session.statementDeadline()) } catch {
+        // The table has another version after the wait, to which the statement has yet to be bound.
+        if error.state != .serializationFailure { failure = error }
+      }
+    }
+    if isAlone { await data.rollback() }
+    if let failure { throw failure }
   }
 
   /// A statement that writes or locks rows waits for the migrations of the tables that it reads, or that its transaction has read.
@@ -126,6 +153,23 @@ extension StatementSyntax {
       [relation]
     default: []
     }
+  }
+
+  /// Those of some tables whose indexes the statement may need.
+  fileprivate func tables(indexedAmong tables: [TableDescriptor], _ context: BindingContext) -> [TableDescriptor] {
+    let relations: [RelationSyntax]
+    switch self {
+    case .alterTable(_, let relation, _, _), .reindex(.table(let relation)), .reindex(.index(let relation)):
+      relations = [relation]
+    case .dropIndexes(let named, _, _, _): relations = named
+    case .reindex(.schema(let name)): return tables.filter { $0.schema.utf8.elementsEqual(name.utf8) }
+    case .reindex(.database(_, isSystem: false)): return tables.filter { !$0.isOfOtherDatabase && !$0.isOfSession }
+    default: return []
+    }
+    let ids = relations.compactMap { relation in
+      context.schemas(of: relation).lazy.compactMap { context.catalog.relation(schema: $0, name: relation.name) }.first
+    }.map { $0.indexedTable ?? $0.partition?.table ?? $0.id }
+    return tables.filter { ids.contains($0.id) }
   }
 
   fileprivate func table(lockedFor relation: RelationSyntax, _ context: BindingContext) -> TableDescriptor? {
