@@ -33,13 +33,25 @@ enum LargeObjectViews {
         """
       }
     case "pg_largeobject":
-      return stored(.chunks).map {
-        """
-        SELECT id, number * \(LargeObjectTable.chunkBytes / pageBytes) + page, substr(data, page * \(pageBytes) + 1, \(pageBytes)),
+      guard let chunks = stored(.chunks), let objects = stored(.objects) else { return nil }
+      let chunkBytes = LargeObjectTable.chunkBytes
+      // No chunk has the zeros that `lo_truncate` has added. PostgreSQL marks that end in the page in which it lies.
+      return """
+        SELECT id, pageno,
+          CASE WHEN pageno = size / \(pageBytes) THEN data || decode(repeat('00', (size % \(pageBytes))::int - length(data)), 'hex')
+            ELSE data END,
           \(classID)::oid
-        FROM \($0), generate_series(0, (length(data) - 1) / \(pageBytes)) page
+        FROM (
+          SELECT id, number * \(chunkBytes / pageBytes) + page AS pageno, substr(data, page * \(pageBytes) + 1, \(pageBytes)) AS data
+          FROM \(chunks), generate_series(0, (length(data) - 1) / \(pageBytes)) page
+        ) pages JOIN \(objects) USING (id)
+        UNION ALL
+        SELECT id, (size / \(pageBytes))::int, decode(repeat('00', (size % \(pageBytes))::int), 'hex'), \(classID)::oid
+        FROM (SELECT id, size FROM \(objects)) ends
+        WHERE size > 0 AND NOT EXISTS (
+          SELECT FROM \(chunks) WHERE stored.id = ends.id AND number = ((size - 1) / \(chunkBytes))::int
+            AND number::int8 * \(chunkBytes) + length(data) >= least(size, size - size % \(pageBytes) + 1))
         """
-      }
     case "pg_description":
       return stored(.comments).map {
         """
