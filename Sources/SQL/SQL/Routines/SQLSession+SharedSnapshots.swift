@@ -22,11 +22,12 @@ extension SQLSession {
         .serializationFailure, "table \"\(foreign.name)\" was rewritten after the snapshot of the statement",
         hint: "Run the statement again.")
     }
-    if rewritten.isEmpty {
+    // The snapshot finds a storage empty that the statement itself has given a table, as in PostgreSQL.
+    if rewritten.allSatisfy({ then.tables[$0.id]?.storages != $0.storages }) {
       frame.newerIndexes = changed.flatMap { $0.indexes(newerThan: then) }
       return
     }
-    // The statement itself has rewritten the table, and no other transaction can write to it.
+    // The statement itself has converted a column in place, whose values the snapshot would miss.
     if frame.snapshot == .ofCaller { frame.entry?.resumeCaller = data.suspendStatement() }
     frame.snapshot = .own
     frame.beginning = nil
