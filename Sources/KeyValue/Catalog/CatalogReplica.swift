@@ -111,6 +111,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         state.revisions.history.note(from: former, to: new, at: batch.time, version: state.version)
         state.changes?.append((old, new))
       }
+      state.revisions.history.trim(for: state.tables)
     }
   }
 

@@ -64,8 +64,8 @@ package protocol Transaction: AnyObject, Sendable {
 
   /// The definitions at the time of the transaction's one snapshot, for the system catalogs. No plan may be made with them.
   /// - Returns: nil where it has no such snapshot, or has changed definitions itself.
-  /// - Throws: 40001 or 72000 where this node does not have them.
-  func snapshotCatalog() async throws(SQLError) -> CatalogSnapshot?
+  /// - Throws: 40001 or 72000 where this node does not have those of the scope, which is empty for the database of the transaction.
+  func snapshotCatalog(for scope: ObjectHistory.Scope) async throws(SQLError) -> CatalogSnapshot?
 
   /// The same without a wait. It may also be nil where no definition is known to have changed since.
   var knownSnapshotCatalog: CatalogSnapshot? { get }
@@ -208,6 +208,7 @@ package protocol Transaction: AnyObject, Sendable {
 }
 
 extension Transaction {
+  package func snapshotCatalog() async throws(SQLError) -> CatalogSnapshot? { try await snapshotCatalog(for: []) }
   package var seesOwnCatalog: Bool { changesSchema }
   package func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool { false }
   package func suspendStatement() -> @Sendable () -> Void { {} }

@@ -3,33 +3,34 @@ import Synchronization
 
 /// The objects of all databases as they were defined at an earlier time.
 package final class PastCatalog: Sendable {
-  /// Only its objects are of that time.
+  /// Only its objects are of that time. Where the replica's history does not reach back so far, it lacks the objects that have changed
+  /// since. It has such roles without their attributes and memberships, and such databases and the schema `public` without their grants.
   package let catalog: CatalogSnapshot
-  /// False where the replica's history does not reach back so far. The catalog then lacks the objects that have changed since, and has
-  /// such roles without their attributes and memberships, and such databases and the schema `public` without their grants.
-  package let isComplete: Bool
   /// The objects that have changed since, by id.
   private let changed: [TableID]
+  /// Those among them that were surely created since.
+  private let created: Set<TableID>
   private let newest: ObjectTable
   private let knownChangedCode = Mutex<Set<TableID>?>(nil)
 
-  /// - Parameter version: changes up to this version of the catalog count as earlier in any case.
-  package init(_ present: CatalogSnapshot, at time: HybridTime, version: UInt64 = 0) {
-    let history = present.revisions.history
-    isComplete = history.start <= time
-    let states = isComplete ? history.formerStates(at: time, version: version) : present.unknownStates(at: time)
-    var tables = present.definedObjects
+  package init(_ present: CatalogSnapshot, at time: HybridTime) {
+    let unknown = present.unknownStates(at: time)
+    let known = present.revisions.history.formerStates(at: time, version: 0).filter { !unknown.keys.contains($0.key) }
+    let states = known.merging(unknown) { $1 }
     changed = states.keys.sorted()
-    for id in changed { tables[id] = states[id] ?? nil }
-    catalog = present.with(tables)
+    created = Set(known.filter { $0.value == nil }.keys)
+    catalog = present.with(states: states)
     newest = present.tables
   }
+
+  /// Whether it is certain that an object did not exist. An open transaction has created one that only it sees.
+  func isNewer(_ id: TableID) -> Bool { created.contains(id) || newest[id] == nil && catalog.pending[id] != nil }
 
   /// The views and functions that may yield other rows than they did then: these have changed, or use one that has.
   package var changedCode: Set<TableID> {
     if let known = knownChangedCode.withLock({ $0 }) { return known }
     var found = changed.compactMap { id -> TableDescriptor? in
-      guard let former = catalog.tables[id] else { return isComplete ? nil : newest[id] }
+      guard let former = catalog.tables[id] else { return isNewer(id) ? nil : newest[id] }
       return newest[id].map(former.hasCode) == true ? nil : former
     }.filter(\.isCode)
     var ids = Set(found.map(\.id))
@@ -76,6 +77,27 @@ extension CatalogSnapshot {
     return with(objects)
   }
 
+  /// The definitions at a snapshot, for the system catalogs. Those of scopes in which the history does not reach it are today's.
+  /// - Parameter version: changes up to this version of the catalog count as earlier in any case.
+  package func definitions(at time: HybridTime, version: UInt64) -> CatalogSnapshot {
+    let states = revisions.history.latest > time ? revisions.history.formerStates(at: time, version: version) : [:]
+    return states.isEmpty ? asDefined : with(states: states)
+  }
+
+  fileprivate func with(states: [TableID: TableDescriptor?]) -> CatalogSnapshot {
+    var objects = definedObjects
+    for (id, state) in states.sorted(by: { $0.key < $1.key }) { objects[id] = state }
+    return with(objects)
+  }
+
+  /// The view of a reader of the past, in which no name leads to another relation than it did then. Other relations keep today's names.
+  package var withFormerNames: CatalogSnapshot {
+    guard let names = past?.displacedRelations(in: self), !names.isEmpty else { return self }
+    var objects = tables
+    for (id, name) in names.sorted(by: { $0.key < $1.key }) { objects[id]?.name = name }
+    return with(objects)
+  }
+
   /// The same catalog with other objects.
   package func with(_ objects: ObjectTable, incomplete: Set<TableID>? = nil) -> CatalogSnapshot {
     CatalogSnapshot(
@@ -92,8 +114,10 @@ extension CatalogSnapshot {
   /// What is known of the objects that have changed after a time which the history does not reach.
   fileprivate func unknownStates(at time: HybridTime) -> [TableID: TableDescriptor?] {
     var states: [TableID: TableDescriptor?] = [:]
+    if revisions.history.reaches(time) { return states }
     for (id, revision) in revisions.objects where revision.time > time {
-      guard var object = tables[id], !object.isOfSession else { continue }
+      guard var object = tables[id], !object.isOfSession, !revisions.history.reaches(time, in: object.historyScope)
+      else { continue }
       if object.role != nil { object.role = RoleDescriptor() }
       // A catalog that lacks one of these takes it to have the standard grants.
       let hasDefault = object.database != nil || id == TableDescriptor.publicSchema.id
@@ -110,6 +134,25 @@ extension PastCatalog {
     changed.compactMap { catalog.tables[$0] }.filter { former in
       newest[former.id].map { $0.traits.parents != former.traits.parents } == true
     }
+  }
+
+  /// The relations whose names have passed to others, and those others, with the names that they get in a view.
+  fileprivate func displacedRelations(in view: CatalogSnapshot) -> [TableID: String] {
+    var names: [TableID: String] = [:]
+    var holders: [TableDescriptor] = []
+    for id in changed {
+      guard let former = catalog.tables[id], former.isTable || former.partition != nil || former.view != nil,
+        let holder = view.relation(schema: former.schema, name: former.name), holder.id != id
+      else { continue }
+      holders.append(holder)
+      // A relation stays in today's schema, whose grants guard it.
+      if view.tables[id]?.schema.utf8.elementsEqual(former.schema.utf8) == true { names[id] = former.name }
+    }
+    for holder in holders where names[holder.id] == nil {
+      let former = catalog.tables[holder.id].flatMap { $0.schema.utf8.elementsEqual(holder.schema.utf8) ? $0 : nil }
+      names[holder.id] = former?.name ?? "later relation \(holder.id.rawValue)"
+    }
+    return names
   }
 
   /// Gives tables the parents that they had then. A parent's grants must not open the rows that a child had before it joined.

@@ -310,8 +310,8 @@ private final class DatabaseTransaction: Transaction {
   var seesOwnCatalog: Bool { cluster.seesOwnCatalog }
   var knownSnapshotCatalog: CatalogSnapshot? { cluster.knownSnapshotCatalog.map { views.view(of: $0, database) } }
 
-  func snapshotCatalog() async throws(SQLError) -> CatalogSnapshot? {
-    try await cluster.snapshotCatalog().map { views.view(of: $0, database) }
+  func snapshotCatalog(for scope: ObjectHistory.Scope) async throws(SQLError) -> CatalogSnapshot? {
+    try await cluster.snapshotCatalog(for: Array(database.prefix.utf8) + scope).map { views.view(of: $0, database) }
   }
 
   var hasSnapshot: Bool { cluster.hasSnapshot }

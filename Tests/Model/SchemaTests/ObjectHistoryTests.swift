@@ -15,11 +15,11 @@ struct ObjectHistoryTests {
       table.version = version
       revisions.note(.init(version: UInt64(version), time: time), of: table.id, isRemoval: false)
       revisions.history.note(from: former, to: table, at: time, version: UInt64(version))
+      revisions.history.trim(for: [:])
     }
     let catalog = CatalogSnapshot(version: 1, tables: [table.id: table], tablets: [:], nodes: [:], revisions: revisions)
     for (time, isKept) in [(last, true), (last - 5_000, true), (1, false)] {
       let past = PastCatalog(catalog, at: HybridTime(microseconds: UInt64(time)))
-      #expect(past.isComplete == isKept)
       #expect(past.catalog.tables[table.id]?.version == (isKept ? time : nil))
     }
   }

@@ -60,7 +60,8 @@ extension ClusterTests {
       INSERT INTO thinned VALUES (1, 1), (2, 2)
       """)
     defer { _ = try? session.execute("ROLLBACK; DROP TABLE thinned") }
-    for name in ["thinned_1", "thinned_2"] {
+    // A partition with few rows keeps its storage when it is truncated alone.
+    for name in ["thinned_1", command == "TRUNCATE" ? "thinned" : "thinned_2"] {
       let reads = "SELECT count(*) FROM thinned; SELECT k FROM thinned WHERE v = 2"
       try session.execute("BEGIN ISOLATION LEVEL SERIALIZABLE; \(command) \(name); \(reads); COMMIT")
     }

@@ -123,6 +123,18 @@ extension ClusterTests {
       #expect(try answer(to: past, in: try connect()) == "")
     }
 
+    @Test(
+      "on the table that had the name then",
+      arguments: [
+        "ALTER TABLE pr.members RENAME TO t", "CREATE TABLE pr.t (id int)",
+        "ALTER TABLE pr.members RENAME TO t; ALTER TABLE pr.former RENAME TO members",
+      ])
+    func renamed(change: String) throws {
+      let time = try moment()
+      try admin.execute("ALTER TABLE pr.t RENAME TO former; \(change)")
+      #expect(try answer(to: "SELECT * FROM pr.t AS OF SYSTEM TIME \(time)", in: admin) == "1hidden")
+    }
+
     @Test("also for a large object")
     func largeObject() throws {
       let id = try #require(try admin.execute("SELECT lo_from_bytea(0, 'a')").rows[0][0])

@@ -198,7 +198,7 @@ extension ClusterTests {
 
 extension PostgresConnection {
   /// The SQLSTATE with which a statement fails; nil if it does not.
-  fileprivate func state(of sql: String, _ parameters: [String?] = []) -> String? {
+  func state(of sql: String, _ parameters: [String?] = []) -> String? {
     do throws(PostgresError) {
       _ = try parameters.isEmpty ? execute(sql, timeout: .seconds(20)) : execute(sql, parameters)
       return nil

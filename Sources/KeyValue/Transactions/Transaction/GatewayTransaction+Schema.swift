@@ -36,6 +36,8 @@ extension GatewayTransaction {
           newest.view(of: id)
         }
       if let past = options.chosenTime { view = newest.reading(view, asOf: past) }
+      // A transaction that may change definitions would store these names.
+      if options.readTime != nil { view = view.withFormerNames }
       let avoided = newer + state.schema.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
       if !avoided.isEmpty { view = view.avoiding(avoided) }
       // A definition has to reach all children.

@@ -15,14 +15,15 @@ extension GatewayTransaction {
     return newest.revisions.history.latest > time ? keepSnapshotCatalog(of: newest, at: time) : nil
   }
 
-  package func snapshotCatalog() async throws(SQLError) -> CatalogSnapshot? {
+  package func snapshotCatalog(for scope: ObjectHistory.Scope) async throws(SQLError) -> CatalogSnapshot? {
     guard let time = timeOfSnapshotCatalog else { return nil }
-    if let known = state.withLock({ $0.schema.snapshotCatalog }) { return known }
+    let kept = state.withLock { $0.schema.snapshotCatalog }
     // Another transaction's changes may have committed before the snapshot, which then has its rows, and be on their way to this node.
-    if case let known = gateway.catalog, !known.pending.isEmpty, known.revisions.history.latest <= time {
+    if kept == nil, case let known = gateway.catalog, !known.pending.isEmpty, known.revisions.history.latest <= time {
       try await gateway.reachCatalogVersion(at: time)
     }
-    if let made = keepSnapshotCatalog(of: gateway.catalog, at: time) { return made }
+    let made = kept ?? keepSnapshotCatalog(of: gateway.catalog, at: time)
+    if made.version == versionBeforeSnapshot || made.revisions.history.reaches(time, in: scope) { return made }
     throw SQLError(
       options.chosenTime == nil ? .serializationFailure : SQLError.snapshotTooOld.state,
       "this node does not have the system catalogs as of the snapshot",
@@ -36,18 +37,13 @@ extension GatewayTransaction {
     return state.withLock { $0.isActive && !$0.schema.isChanged ? options.readTime ?? $0.snapshot.time : nil }
   }
 
+  /// A snapshot includes all that the node knew before it, whichever clocks have given it its time.
+  private var versionBeforeSnapshot: UInt64 { options.chosenTime == nil ? firstCatalogVersion : 0 }
+
   /// - Parameter newest: has all changes up to that time.
-  /// - Returns: nil where its history does not reach back so far.
-  private func keepSnapshotCatalog(of newest: CatalogSnapshot, at time: HybridTime) -> CatalogSnapshot? {
-    // A snapshot includes all that the node knew before it, whichever clocks have given it its time.
-    let version = options.chosenTime == nil ? firstCatalogVersion : 0
-    var made = newest.asDefined
-    if newest.revisions.history.latest > time, newest.version != version {
-      let past = PastCatalog(newest, at: time, version: version)
-      guard past.isComplete else { return nil }
-      made = past.catalog
-    }
-    return state.withLock { [made] in $0.schema.keep(snapshotCatalog: made) }
+  private func keepSnapshotCatalog(of newest: CatalogSnapshot, at time: HybridTime) -> CatalogSnapshot {
+    let made = newest.definitions(at: time, version: versionBeforeSnapshot)
+    return state.withLock { $0.schema.keep(snapshotCatalog: made) }
   }
 }
 

@@ -25,12 +25,11 @@ package final class PastRights: Sendable {
   package func allows(_ object: TableDescriptor, _ test: (Rights, TableDescriptor) -> Bool) -> Bool {
     guard test(now, object) else { return false }
     guard let former = past.catalog.tables[object.id] else {
-      return past.isComplete || present.isAsCreated(object.id) ? then.owns(object) : then.isSuperuser
+      return past.isNewer(object.id) ? then.owns(object) : then.isSuperuser
     }
     // A child whose past is not known may have joined since.
-    if !past.isComplete, present.descendants(of: object.id).contains(where: { past.catalog.tables[$0.id] == nil }) {
-      return then.isSuperuser
-    }
+    let children = present.descendants(of: object.id).map(\.id)
+    if children.contains(where: { past.catalog.tables[$0] == nil && !past.isNewer($0) }) { return then.isSuperuser }
     // A grant on code that runs as its owner is a grant on the code of that time.
     if object.lendsRights, past.changedCode.contains(object.id), !then.owns(object) { return false }
     return test(then, former) && couldName(former, whichIs: object)

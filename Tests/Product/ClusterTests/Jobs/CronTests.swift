@@ -135,12 +135,12 @@ extension ClusterTests {
     @Test("one that keeps getting conflicts waits longer each time, and one that raises their code is not repeated")
     func retries() throws {
       try JobDatabase.with { apus in
-        // A read of the past also finds the tables that earlier tests had in a database of this name, so this table has a name of its own.
+        let before = apus.answer("SELECT pg_export_snapshot()")
         try apus.run(
           """
           CREATE EXTENSION pg_cron; CREATE TABLE emptied (n int); TRUNCATE emptied;
           CREATE PROCEDURE p() LANGUAGE plpgsql AS $$BEGIN RAISE serialization_failure USING MESSAGE = current_setting('cron.due_time'); END$$;
-          SELECT cron.schedule('too_early', '1 second', $$SELECT * FROM emptied AS OF SYSTEM TIME '-1h'$$), cron.schedule('raises', '1 second', 'CALL p()')
+          SELECT cron.schedule('too_early', '1 second', $$SELECT * FROM emptied AS OF SYSTEM TIME \(before)$$), cron.schedule('raises', '1 second', 'CALL p()')
           """)
         let runs = "FROM cron.job_run_details WHERE status = 'failed' AND jobid ="
         try apus.wait(for: "SELECT count(*) >= 5 \(runs) 1")

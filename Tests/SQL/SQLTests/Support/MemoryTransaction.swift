@@ -79,7 +79,7 @@ final class MemoryTransaction: Transaction {
   var catalog: CatalogSnapshot { plane.catalog }
   var changesSchema: Bool { state.withLock { $0.before != nil } }
   var knownSnapshotCatalog: CatalogSnapshot? { nil }
-  func snapshotCatalog() -> CatalogSnapshot? { nil }
+  func snapshotCatalog(for scope: ObjectHistory.Scope) -> CatalogSnapshot? { nil }
 
   var hasSnapshot: Bool { options.isolation > .readCommitted }
 
