@@ -78,13 +78,11 @@ struct DefaultBuilder {
     guard case .call(let call) = syntax, call.name.last == "nextval", call.arguments.count == 1,
       context.ownFunctions(named: call.name).isEmpty
     else { return nil }
-    var (argument, isText) = (call.arguments[0], false)
-    while case .cast(let operand, let type, _) = argument, ["regclass", "text"].contains(type.names.last) {
-      (argument, isText) = (operand, isText || type.names.last == "text")
-    }
+    // As in PostgreSQL, the session looks a name of type text up for each row.
+    var argument = call.arguments[0]
+    while case .cast(let operand, let type, _) = argument, type.names.last == "regclass" { argument = operand }
     guard case .constant(.string(let name), _) = argument else { return nil }
-    // A text may name a sequence that comes later, as in a dump. The session then looks it up for each row.
-    return isText ? try? context.sequence(named: name) : try context.sequence(named: name)
+    return try context.sequence(named: name)
   }
 
   /// - Parameter table: with all of its columns.

@@ -102,14 +102,15 @@ extension ExpressionBinder {
   /// Whether the statement's `set_config`, or that of a function or a trigger, may change what the expression at hand gives: its role, time zone or styles.
   private var maySeeOtherSettings: Bool {
     // A condition has to choose keys, and the change by a function is only a possibility.
-    let followsFunctions = context.sessionAccess?.indirectChanges == .builtIn && !position.isInCondition
+    let mayChooseKeys = position.isInCondition && !context.roles.isInRowCheck
+    let followsFunctions = context.sessionAccess?.indirectChanges == .builtIn && !mayChooseKeys
     return (context.sessionLog.setsBuiltIn || followsFunctions) && mayCallSession
   }
 
   private var mayCallSession: Bool {
     subqueries != nil && grouping == nil && clause != "GROUP BY" && !isInFrame
       && !context.isForDefinition && context.names == nil
-      && context.calledFunctions == nil && !context.roles.isInPolicy && context.function == FunctionContext()
+      && context.calledFunctions == nil && (!context.roles.isInPolicy || context.roles.isInRowCheck) && context.function == FunctionContext()
   }
 
   /// Whether an expression that depends on settings has to be a call. A statement's first binding only notes that it has one,

@@ -62,7 +62,8 @@ extension ExpressionBinder {
       try bindUnsettled(call.arguments[0]), to: SQLType(.regclass), .explicit, at: call.arguments[0].location)
     let evaluation = EvaluationContext(
       statementTime: context.now, transactionTime: context.now, settings: context.format)
-    guard case .constant(.oid(let id), _) = given.foldConstants(evaluation),
+    guard !given.contains(where: { $0.type.representation == .text }),
+      case .constant(.oid(let id), _) = given.foldConstants(evaluation),
       let sequence = context.catalog.tables[TableID(id)]
     else { return leftToSession(.nextValue, [try coerce(given, to: .text, .explicit, at: call.location)], .int8) }
     guard sequence.sequence != nil else { throw SQLError(.wrongObjectType, "\"\(sequence.name)\" is not a sequence") }

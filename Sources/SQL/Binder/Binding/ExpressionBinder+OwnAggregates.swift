@@ -47,6 +47,8 @@ extension ExpressionBinder {
     var first = Expression.constant(.null, state)
     if let text = aggregate.initial {
       first = try coerce(.constant(.text(text), .unknown), to: state, .explicit, at: nil)
+      let step = context.catalog.tables[TableID(aggregate.step)]?.function
+      first = checked(first, as: step?.parameters.first?.declared)
     }
     var operands = [Expression.column(0, state)]
     for (place, given) in try probe.unsettled(arguments).enumerated() {

@@ -24,7 +24,10 @@ extension StatementBinder {
         ? try bindInsertQuery(select, syntax, table)
         : .values(try bindInsertRows(select.values, syntax, table))
     } else {
-      source = .values([table.columns.map(ColumnSource.init(defaultOf:))])
+      subqueries = []
+      var binder = rowFreeBinder(clause: "VALUES")
+      source = .values([binder.defaults(of: table)])
+      absorb(binder)
     }
     context.authorize(defaultsOf: source, in: table)
     let scope = inWrittenOrder(try targetScope(table, syntax.relation), of: table)

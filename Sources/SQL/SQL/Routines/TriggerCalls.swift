@@ -107,6 +107,7 @@ final class TriggerCalls: @unchecked Sendable {
       (known[kind], running) = (function, (function, function.frame(for: event, sink: sink)))
     }
     guard let frame = running?.frame else { return }
+    let settings = SettingsOfWrite(before: event, in: session)
     do throws(SQLError) { try await calls.finish(frame, after: stop, in: session) } catch {
       // A trigger that asks for locked rows raises 40001 for one that has changed all the same, so that its statement runs again.
       if error.isRaised, error.state == .serializationFailure,
@@ -125,6 +126,7 @@ final class TriggerCalls: @unchecked Sendable {
         + "Or make these functions SECURITY DEFINER."
       throw denied
     }
+    try settings?.requireUnchanged(in: session)
   }
 }
 

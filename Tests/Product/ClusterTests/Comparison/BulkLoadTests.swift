@@ -3,7 +3,7 @@ import Testing
 
 extension Comparison {
   /// - Returns: the SQLSTATE of each side's error; nil where it has loaded the lines.
-  fileprivate func copy(_ lines: [String], into table: String) throws -> [String?] {
+  func copy(_ lines: [String], into table: String) throws -> [String?] {
     try [ours, reference].map { connection in
       try connection.send("COPY \(table) FROM STDIN")
       _ = try connection.nextResult(timeout: .seconds(60))

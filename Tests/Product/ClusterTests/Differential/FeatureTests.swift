@@ -78,6 +78,25 @@ extension ClusterTests {
       }
     }
 
+    @Test("A trigger cannot leave a setting changed that a check or a default of COPY reads")
+    func settingsOfWrites() throws {
+      let trial = try Trial(schema: "feature_settings_of_writes")
+      defer { trial.end() }
+      try trial.begin(with: [
+        "SET TimeZone = 'UTC'",
+        "CREATE FUNCTION fly() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN SET LOCAL TimeZone = 9; RETURN NEW; END $$",
+        "CREATE TABLE dated (at timestamptz CHECK (at::date = '2020-01-01'))",
+        "CREATE TABLE past (id int, at timestamptz DEFAULT now() CHECK (at <= now()), hour text DEFAULT to_char(now(), 'TZH'))",
+        "CREATE TRIGGER fly BEFORE INSERT ON dated FOR EACH ROW EXECUTE FUNCTION fly()",
+        "CREATE TRIGGER fly BEFORE INSERT ON past FOR EACH ROW EXECUTE FUNCTION fly()",
+      ])
+      func answer(_ text: String) -> Trial.Answers { trial.ask(RandomQuery.Query(text: text)) }
+      #expect(answer("INSERT INTO dated VALUES ('2020-01-01 20:00Z')").ours == "ERROR 0A000")
+      #expect(!answer("INSERT INTO past VALUES (1), (2) RETURNING hour").differ)
+      #expect(try trial.servers.copy(["1", "2"], into: "past (id)").contains("0A000"))
+      #expect(try trial.servers.copy(["1\t00", "2\t00"], into: "past (id, hour)") == [nil, nil])
+    }
+
     static func play(_ name: String, on trial: Trial) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
       defer { trial.end() }

@@ -4,6 +4,7 @@ CREATE EXTENSION nothing -- fails
 CREATE EXTENSION plpgsql -- fails
 CREATE EXTENSION citext
 CREATE EXTENSION citext -- fails
+SELECT 'Ab'::citext = ANY (ARRAY['ab']), 'Ab'::citext <> ALL (ARRAY['ab', 'c']), 'Ab'::citext IN ('ab', 'c')
 CREATE EXTENSION IF NOT EXISTS citext CASCADE
 CREATE EXTENSION hstore VERSION '1.8'
 CREATE EXTENSION ltree

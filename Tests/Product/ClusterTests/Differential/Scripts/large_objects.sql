@@ -7,6 +7,7 @@ BEGIN ISOLATION LEVEL REPEATABLE READ
 SELECT count(*) FROM pg_largeobject
 SELECT lo_from_bytea(1001, 'hello, world')
 COMMENT ON LARGE OBJECT 1001 IS 'first'
+SELECT obj_description(1001, c) FROM unnest(ARRAY['pg_largeobject', 'pg_class']) c
 SELECT lo_get(1001), obj_description(1001, 'pg_largeobject'), (SELECT count(*) FROM pg_largeobject_metadata)
 COMMIT
 SELECT lo_create(1001) -- fails

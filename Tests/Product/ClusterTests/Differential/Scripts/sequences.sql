@@ -74,3 +74,9 @@ ALTER SEQUENCE lasting RENAME TO renamed_twice
 SELECT setval('renamed_twice', 20)
 COMMIT
 SELECT nextval('renamed_twice')
+-- A default looks a name of type text up for each row.
+CREATE SEQUENCE by_name
+CREATE TABLE drawn (late bigint DEFAULT nextval('by_name'::text), dumped bigint DEFAULT nextval(('by_name'::text)::regclass) + 0, bound bigint DEFAULT nextval('by_name'))
+ALTER SEQUENCE by_name RENAME TO by_other_name
+CREATE SEQUENCE by_name START 500
+INSERT INTO drawn DEFAULT VALUES RETURNING *

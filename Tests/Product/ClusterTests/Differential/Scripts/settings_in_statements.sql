@@ -24,6 +24,19 @@ SET queue.last = 'none'
 INSERT INTO queue SELECT generate_series(1, 3) RETURNING *
 CREATE FUNCTION sit(id int) RETURNS int LANGUAGE sql AS 'INSERT INTO seats (id) VALUES (id) RETURNING id'
 SELECT sit(n), current_user = 'usher', to_timestamp(0)::text FROM generate_series(9, 10) n
+-- A policy tests a new row with the settings that its trigger has left, and a default follows the trigger of its statement.
+CREATE TABLE passes (id int DEFAULT 1, hour text DEFAULT to_char(to_timestamp(0), 'HH24'))
+GRANT ALL ON passes TO usher
+ALTER TABLE passes ENABLE ROW LEVEL SECURITY
+CREATE POLICY early ON passes USING (true) WITH CHECK (to_char(to_timestamp(0), 'HH24') < '05')
+CREATE TRIGGER enter BEFORE INSERT ON passes FOR EACH ROW EXECUTE FUNCTION enter()
+SET ROLE usher
+INSERT INTO passes VALUES (3), (4)
+INSERT INTO passes VALUES (2), (7) -- fails
+RESET ROLE
+CREATE FUNCTION fly() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM travel('Asia/Tokyo'); RETURN NULL; END $$
+CREATE TRIGGER fly BEFORE INSERT ON passes EXECUTE FUNCTION fly()
+INSERT INTO passes DEFAULT VALUES RETURNING *
 -- A condition keeps its index.
 CREATE TABLE visits (at timestamptz PRIMARY KEY, note text)
 CREATE FUNCTION leave() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM travel('UTC'); RETURN coalesce(NEW, OLD); END $$

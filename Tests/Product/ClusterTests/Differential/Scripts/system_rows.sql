@@ -61,3 +61,5 @@ CREATE TRIGGER keep AFTER UPDATE ON perches REFERENCING OLD TABLE AS former NEW 
 INSERT INTO perches VALUES (1, 'oak')
 UPDATE perches SET height = 2
 SELECT * FROM kept, counted
+-- The first state of an aggregate has to be a value of its domain.
+DO $$ BEGIN CREATE DOMAIN tally AS int CHECK (VALUE > 0); CREATE FUNCTION more(tally, int) RETURNS tally LANGUAGE sql AS 'SELECT ($1 + $2)::tally'; CREATE AGGREGATE total (int) (SFUNC = more, STYPE = tally, INITCOND = '0'); PERFORM total(5); END $$ -- fails
