@@ -79,7 +79,8 @@ extension ClusterTests {
     @Test(
       "make a statement wait that needs an index which a migration builds anew",
       arguments: [
-        "INSERT INTO sc.t VALUES (1, 'a') ON CONFLICT (name) DO NOTHING", "CREATE TABLE sc.c (n text REFERENCES sc.t (name))",
+        "INSERT INTO sc.t VALUES (1, 'a') ON CONFLICT (name) DO NOTHING",
+        "CREATE TABLE sc.c (n text REFERENCES sc.t (name))",
         "REINDEX TABLE sc.t", "REINDEX INDEX CONCURRENTLY sc.by_name", "REINDEX SCHEMA sc",
         "ALTER INDEX sc.by_name SET TABLESPACE pg_default",
       ])
@@ -98,7 +99,10 @@ extension ClusterTests {
 
     @Test(
       "keep a STABLE function at the snapshot of its statement",
-      arguments: [["ALTER TABLE sc.t ADD later int", "0"], ["CREATE INDEX ON sc.t (length(name))", "0"], ["TRUNCATE sc.t", "40001"]])
+      arguments: [
+        ["ALTER TABLE sc.t ADD later int", "0"], ["CREATE INDEX ON sc.t (length(name))", "0"],
+        ["TRUNCATE sc.t", "40001"],
+      ])
     func stableFunction(story: [String]) throws {
       try migrator.execute(
         """
@@ -110,7 +114,9 @@ extension ClusterTests {
       try reader.execute("BEGIN; DECLARE c CURSOR FOR \(rows); FETCH c")
       for sql in [story[0], "INSERT INTO sc.t VALUES (1, 'a')"] { try migrator.execute(sql) }
       let answer: String?
-      do throws(PostgresError) { answer = try reader.execute("FETCH ALL c").rows.last?[0] } catch { answer = error.sqlState }
+      do throws(PostgresError) { answer = try reader.execute("FETCH ALL c").rows.last?[0] } catch {
+        answer = error.sqlState
+      }
       #expect(answer == story[1])
     }
 
@@ -124,6 +130,7 @@ extension ClusterTests {
         CREATE FUNCTION sc.counted(int) RETURNS int8 LANGUAGE plpgsql STABLE AS 'BEGIN RETURN (SELECT count(*) FROM sc.gone); END'
         """)
       #expect(try reader.execute("SELECT sc.counted(sc.refill())").rows == [["0"]])
+      #expect(try reader.execute("SELECT sc.refill(), sc.counted(0)").rows == [["1", "0"]])
       #expect(try reader.execute("SELECT sc.counted(0)").rows == [["3"]])
     }
 
@@ -133,7 +140,8 @@ extension ClusterTests {
     func largeObjectEnd(story: [String]) throws {
       let id = try #require(try reader.execute("BEGIN; SELECT lo_from_bytea(0, 'abc')").rows[0][0])
       try reader.execute("SELECT lo_truncate(lo_open(\(id), 131072), \(story[0]))")
-      let pages = "SELECT string_agg(pageno || ':' || length(data), ' ' ORDER BY pageno) FROM pg_largeobject WHERE loid = \(id)"
+      let pages =
+        "SELECT string_agg(pageno || ':' || length(data), ' ' ORDER BY pageno) FROM pg_largeobject WHERE loid = \(id)"
       #expect(try reader.execute(pages).rows == [[story[1]]])
     }
 
