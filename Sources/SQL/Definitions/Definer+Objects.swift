@@ -151,7 +151,8 @@ extension Definer {
       // The standard access of a schema follows from its name.
       return try await changes.redefine(schema.id) { ($0.access, $0.name) = (schema.access, rename.name) }
     }
-    if rename.part == nil, [.index, .table].contains(rename.type), let (object, held) = try target(partitionIndex: rename.relation)
+    if rename.part == nil, [.index, .table].contains(rename.type),
+      let (object, held) = try target(partitionIndex: rename.relation)
     {
       _ = try authorize(creatingIn: object.value.schema)
       return try await self.rename(held, of: object.value, to: rename.name, changes)

@@ -39,7 +39,8 @@ extension ExtremeCallTests {
       Datum.jsonb(try JSONB(parsing: "[" + (1...40_000).map { "[\($0)\(more)]" }.joined(separator: ",") + "]"))
     }
     let function = try #require(Self.functions(of: .function).first { $0.name == "jsonb_contains" })
-    let cost = Self.cost { context throws(SQLError) in try function.run(documents, [.jsonb, .jsonb], .boolean, context) }
+    let cost = Self.cost { context throws(SQLError) in try function.run(documents, [.jsonb, .jsonb], .boolean, context)
+    }
     #expect(cost.cancelDelay < Self.cancelDelayMax)
   }
 

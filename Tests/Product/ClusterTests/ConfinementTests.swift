@@ -181,7 +181,9 @@ struct ConfinementTests {
   private static let deferring = "BEGIN; SET CONSTRAINTS ALL DEFERRED"
 
   /// Writes one row before its parent.
-  private static func earlyLetter(_ name: String) -> String { "INSERT INTO letters VALUES (md5('\(name)1'), md5('\(name)2'))" }
+  private static func earlyLetter(_ name: String) -> String {
+    "INSERT INTO letters VALUES (md5('\(name)1'), md5('\(name)2'))"
+  }
   private static func parent(_ name: String) -> String { "INSERT INTO people VALUES (md5('\(name)2'), 'c')" }
 
   private func earlyRowsOfLargeTransactions() throws {
@@ -192,7 +194,9 @@ struct ConfinementTests {
       on: 1, Self.deferring, drafts(500), Self.earlyLetter("large"), drafts(500), Self.parent("large"), "COMMIT",
       "DELETE FROM letters WHERE person IS NULL")
     #expect(try files(with: "large", on: 1, 2) == [])
-    let limit = #expect(throws: PostgresError.self) { try run(on: 1, Self.deferring, Self.earlyLetter("huge"), drafts(4_000)) }
+    let limit = #expect(throws: PostgresError.self) {
+      try run(on: 1, Self.deferring, Self.earlyLetter("huge"), drafts(4_000))
+    }
     #expect(limit?.report.contains("came before their parents") == true)
     #expect(try files(with: "huge", on: 1, 2) == [])
     // A rollback takes the limit away.
@@ -203,7 +207,8 @@ struct ConfinementTests {
     let client = try PostgresConnection(cluster.targets[0])
     for sql in [Self.deferring, Self.earlyLetter("handed")] { try client.execute(sql) }
     try run(on: 1, "ALTER TABLESPACE only_a SET \(Self.rule(zones: "b"))")
-    let elsewhere = "SELECT count(*) FROM sys.tablets WHERE table_name LIKE 'letters%@only_a' AND places <> 'local.local.b'"
+    let elsewhere =
+      "SELECT count(*) FROM sys.tablets WHERE table_name LIKE 'letters%@only_a' AND places <> 'local.local.b'"
     let watcher = try PostgresConnection(cluster.targets[0])
     try Wait.until("the tablets have moved", seconds: 120) { try watcher.execute(elsewhere).rows == [["0"]] }
     #expect(try files(with: "handed", on: 1, 2) == [])

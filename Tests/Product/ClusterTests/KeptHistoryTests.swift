@@ -8,7 +8,9 @@ struct KeptHistoryTests {
   private static let rule =
     #"(replica_placement = '{"num_replicas": 1, "placement_blocks": [{"cloud": "local", "region": "local", "zone": "*", "min_num_replicas": 1}]}')"#
 
-  private func withNode(_ environment: [String: String] = [:], _ test: (LocalCluster, PostgresConnection) throws -> Void) throws {
+  private func withNode(
+    _ environment: [String: String] = [:], _ test: (LocalCluster, PostgresConnection) throws -> Void
+  ) throws {
     var cluster = try SharedCluster.scratch("history")
     cluster.nodes = 1
     cluster.environment = environment
@@ -27,7 +29,8 @@ struct KeptHistoryTests {
       ] {
         try client.execute(sql)
       }
-      let changes = try client.execute("SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data ~ '^table'")
+      let changes = try client.execute(
+        "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data ~ '^table'")
       #expect(changes.rows == [["table public.t: INSERT: k[integer]:1"]])
     }
   }
@@ -44,7 +47,8 @@ struct KeptHistoryTests {
       let tables = (1...16).map { "t\($0)" }
       for table in tables {
         try client.execute(
-          "CREATE TABLE \(table) (k int) PARTITION BY LIST (k); CREATE TABLE \(table)_all PARTITION OF \(table) DEFAULT")
+          "CREATE TABLE \(table) (k int) PARTITION BY LIST (k); CREATE TABLE \(table)_all PARTITION OF \(table) DEFAULT"
+        )
       }
       func awaitErasure() throws {
         try Wait.until("the audit passes", seconds: 120) { try cluster.apus("placement", "audit").status == 0 }

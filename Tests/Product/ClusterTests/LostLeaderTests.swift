@@ -32,7 +32,8 @@ struct LostLeaderTests {
       let zone = ["a", "b", "c"][node - 1]
       let block = #"{"cloud": "local", "region": "local", "zone": "\#(zone)", "min_num_replicas": 1}"#
       try first.execute(
-        #"CREATE TABLESPACE \#(name) WITH (replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#)
+        #"CREATE TABLESPACE \#(name) WITH (replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#
+      )
     }
     try first.execute(#"ALTER TABLE carts SET (placement = '{"by": "side", "lost": ["l"], "otherwise": "kept"}')"#)
 

@@ -17,7 +17,10 @@ extension JSONB {
   package func contains(_ other: JSONB, isCanceled: () -> Bool = { false }) -> Bool {
     withView { own in
       // An array may hold a scalar that stands by itself, at the top only.
-      other.withView { own.kind == .array && !$0.isContainer ? own.hasElement(containing: $0, isCanceled) : own.contains($0, isCanceled) }
+      other.withView {
+        own.kind == .array && !$0.isContainer
+          ? own.hasElement(containing: $0, isCanceled) : own.contains($0, isCanceled)
+      }
     }
   }
 
@@ -72,7 +75,9 @@ extension JSONB.View {
     case .null, .boolean, .string: return hasBytes(of: other)
     case .number: return number == other.number
     case .array:
-      guard min(count, other.count) > 64 else { return other.values.allSatisfy { hasElement(containing: $0, isCanceled) } }
+      guard min(count, other.count) > 64 else {
+        return other.values.allSatisfy { hasElement(containing: $0, isCanceled) }
+      }
       // Long arrays find equal elements by their hashes, so that they do not take quadratic time.
       func code(of value: Self) -> Int {
         var hasher = Hasher()

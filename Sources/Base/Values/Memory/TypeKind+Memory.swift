@@ -18,7 +18,8 @@ extension TypeKind {
       case .geometry, .geography: return 16
       case .tsquery, .ltree, .lquery, .ltxtquery, .jsonpath, .polygon, .cube, .sparsevec: return 96
       // These have a fixed or a bounded size.
-      case .inet, .cidr, .macaddr, .macaddr8, .timeTZ, .vector, .halfvec, .point, .box, .box2d, .box3d, .spheroid, .lsn, .xid8, .tid:
+      case .inet, .cidr, .macaddr, .macaddr8, .timeTZ, .vector, .halfvec, .point, .box, .box2d, .box3d, .spheroid, .lsn,
+        .xid8, .tid:
         return 0
       // A switch over a struct cannot be exhaustive. `TypeCatalogTests` fails for a type that comes here.
       default: return Self.unknownFactor

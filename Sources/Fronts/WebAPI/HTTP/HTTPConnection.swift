@@ -49,7 +49,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     self.router = router
     let gatekeeper = router.services.logins.gatekeeper
     tls = gatekeeper.files == nil ? nil : TLSHandler(server: { gatekeeper.accept(.http) })
-    meter = InputMeter(of: ConnectionMemory(of: router.services.memory) { [weak channel] in channel?.close(promise: nil) })
+    meter = InputMeter(
+      of: ConnectionMemory(of: router.services.memory) { [weak channel] in channel?.close(promise: nil) })
     writer = SocketWriter(channel)
   }
 

@@ -51,7 +51,8 @@ extension TabletLeader {
 
   /// Whether its transactions fit into one entry of the log, and may be stored there.
   var fitsHandOver: Bool {
-    !transactions.values.contains(where: \.isPinned) && transactions.values.reduce(0) { $0 + size(of: $1) } <= environment.settings.handedOverBytesMax
+    !transactions.values.contains(where: \.isPinned)
+      && transactions.values.reduce(0) { $0 + size(of: $1) } <= environment.settings.handedOverBytesMax
   }
 
   /// About how many bytes of memory a transaction has: in all, and in what cannot spill.

@@ -45,7 +45,8 @@ extension TabletLeader {
   /// Whether a large change has to let its spill catch up. It changes each index once for each part of its rows. Where the entries
   /// of the last part have left by then, the next ones need no single locks.
   func outrunsSpill(_ transaction: OpenTransaction) -> Bool {
-    transaction.pin == nil && hasPieceToSpill(transaction) && transaction.overlay.count > 16 * environment.settings.searchedKeysMax
+    transaction.pin == nil && hasPieceToSpill(transaction)
+      && transaction.overlay.count > 16 * environment.settings.searchedKeysMax
   }
 
   func spillIfLarge(_ transaction: OpenTransaction) {

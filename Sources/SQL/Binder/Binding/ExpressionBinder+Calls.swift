@@ -110,7 +110,8 @@ extension ExpressionBinder {
   private var mayCallSession: Bool {
     subqueries != nil && grouping == nil && clause != "GROUP BY" && !isInFrame
       && !context.isForDefinition && context.names == nil
-      && context.calledFunctions == nil && (!context.roles.isInPolicy || context.roles.isInRowCheck) && context.function == FunctionContext()
+      && context.calledFunctions == nil && (!context.roles.isInPolicy || context.roles.isInRowCheck)
+      && context.function == FunctionContext()
   }
 
   /// Whether an expression that depends on settings has to be a call. A statement's first binding only notes that it has one,

@@ -40,8 +40,9 @@ extension Definer {
   }
 
   /// - Parameter withPartitions: for a change of columns or checks. The partitions share these, and each may have another owner.
-  func authorize(changing table: TableDescriptor, withPartitions: Bool = false) throws(SQLError) -> Authorized<TableDescriptor>
-  {
+  func authorize(changing table: TableDescriptor, withPartitions: Bool = false) throws(SQLError) -> Authorized<
+    TableDescriptor
+  > {
     for object in [table] + (withPartitions ? catalog.partitions(below: table) : []) {
       try rights.requireOwnership(of: object)
     }

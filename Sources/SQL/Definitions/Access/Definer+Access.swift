@@ -52,8 +52,7 @@ extension Definer {
 
   /// Stores the access of objects, and shared objects whole.
   /// - Parameter changes: of a statement that has further steps.
-  func store(_ given: [TableDescriptor], by command: String, in changes: SchemaChanges? = nil) async throws(SQLError)
-  {
+  func store(_ given: [TableDescriptor], by command: String, in changes: SchemaChanges? = nil) async throws(SQLError) {
     let objects = markingFormerRolesOfBearers(given)
     if objects.isEmpty { return }
     let isAccessAlone = !objects.contains(where: \.isShared)

@@ -31,7 +31,8 @@ extension Definer {
     case .reindex(.schema(let name)):
       if !rights.owns(ownDatabase), !rights.hasPrivileges(of: .maintain) { try requireOwnership(ofSchema: name) }
     case .reindex(.database): if !rights.hasPrivileges(of: .maintain) { try rights.requireOwnership(of: ownDatabase) }
-    case .dropTables(let relations, _, _), .dropIndexes(let relations, _, _, _), .dropObjects(_, let relations, _, _), .truncate(let relations, _, _):
+    case .dropTables(let relations, _, _), .dropIndexes(let relations, _, _, _), .dropObjects(_, let relations, _, _),
+      .truncate(let relations, _, _):
       for relation in relations { try bindingContext().requireUsage(ofSchema: relation.schema) }
     case .dropFunctions(let names, _, _):
       for name in names { try bindingContext().requireUsage(ofSchema: name.name.schema) }
@@ -49,7 +50,8 @@ extension Definer {
         hint: "Must be superuser to create a tablespace.")
     case .tablespace(let name, _, _): throw .denied("must be owner of tablespace \(name)")
     // These have each object authorized that they find.
-    case .access, .trigger, .policy, .alterTable, .alterSequence, .alterEnumeration, .alterDomain, .alterFunction, .rename,
+    case .access, .trigger, .policy, .alterTable, .alterSequence, .alterEnumeration, .alterDomain, .alterFunction,
+      .rename,
       .moveToSchema, .comment:
       break
     case .typeDefinition(.createComposite(let name, _)), .typeDefinition(.createRange(let name, _)):

@@ -150,7 +150,9 @@ extension Definer {
         throw SQLError(.syntaxError, "conflicting or redundant options", at: option.location)
       }
       let isOn = option.value == .text("true")
-      if option.name == "password" || option.name == "canlogin" && isOn { try requireNoBearer(to: "give a role a login") }
+      if option.name == "password" || option.name == "canlogin" && isOn {
+        try requireNoBearer(to: "give a role a login")
+      }
       switch (option.name, option.value) {
       case ("superuser", _): role.isSuperuser = isOn
       case ("inherit", _): role.set(inherits: isOn, in: facts.dialect)

@@ -93,7 +93,8 @@ final class InsertOperator: WriteOperator {
     case .values(let rows): values = rows[...]
     case .query(let source, let sources):
       let plan = compiled.plan
-      if !inserter.isRowByRow, !statement.hasParts, plan.subqueries.isEmpty, plan.returning?.subqueries.isEmpty != false,
+      if !inserter.isRowByRow, !statement.hasParts, plan.subqueries.isEmpty,
+        plan.returning?.subqueries.isEmpty != false,
         plan.checks.allSatisfy(\.subqueries.isEmpty)
       {
         statement.soleDraws = sources.flatMap(\.sequences)

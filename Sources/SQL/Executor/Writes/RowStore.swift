@@ -25,7 +25,8 @@ struct RowStore: Sendable {
   /// - Parameter areEarly: whether some of the rows may lie in a region that is not theirs.
   /// - Throws: 23505 or 23P01 for a claim that is refused.
   func write(
-    _ changes: [RowChange], _ parts: Parts = .all, behind mark: SavepointMark? = nil, in session: SessionContext? = nil, areEarly: Bool = false
+    _ changes: [RowChange], _ parts: Parts = .all, behind mark: SavepointMark? = nil, in session: SessionContext? = nil,
+    areEarly: Bool = false
   ) async throws(SQLError) {
     var models: [TableID: IndexModels] = [:]
     for index in writes.indexes where index.entries.hasModels && !parts.isDisjoint(with: .indexes) {

@@ -345,7 +345,8 @@ final class RowWriter {
     let areEarly = try placer?.noteWrite(of: changes) == true
     do throws(SQLError) {
       try await store.write(
-        changes, parts, behind: heldSince, in: store.writes.hasStableChecks ? executor.evaluation.session : nil, areEarly: areEarly)
+        changes, parts, behind: heldSince, in: store.writes.hasStableChecks ? executor.evaluation.session : nil,
+        areEarly: areEarly)
     } catch { throw placer?.explained(error) ?? error }
     lastWrite = store.keyValues.mark()
   }

@@ -120,7 +120,8 @@ struct SlotValues {
         try await executor.require(domain, of: value)
       }
       return value
-    case .nextValue(let name): return try await nextValues(of: name, count: 1, in: session)?.first.map(Datum.int8) ?? .null
+    case .nextValue(let name):
+      return try await nextValues(of: name, count: 1, in: session)?.first.map(Datum.int8) ?? .null
     case .currentValue(let name):
       guard let name = try await text(name) else { return .null }
       let sequence = try session.sequence(named: name, needing: [.usage, .select], in: function)
@@ -251,7 +252,9 @@ struct SlotValues {
       let new = try await session.dataPlane.nextValues(of: sequence.id, count: count - values.count, for: user)
       values = values.isEmpty ? new : values + new
     }
-    guard values.count == count, let last = values.last else { throw SQLError(.internalError, "too few sequence values") }
+    guard values.count == count, let last = values.last else {
+      throw SQLError(.internalError, "too few sequence values")
+    }
     session.recording.draws.note(values, of: sequence.id)
     session.sequenceValues.took(last, of: sequence.id)
     return values

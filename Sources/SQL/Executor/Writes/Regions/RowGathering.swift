@@ -104,7 +104,8 @@ struct RowGathering {
     executor.limits.spillSources?.add(table.allKeys, in: executor.catalog)
     // The parent may itself wait for its own.
     let node = ProcessID.node(of: executor.facts.processID)
-    let areEarly = statement.deferred.hasEarlyRows && executor.catalog.region(of: table, writtenAt: node)?.partition?.number == home
+    let areEarly =
+      statement.deferred.hasEarlyRows && executor.catalog.region(of: table, writtenAt: node)?.partition?.number == home
     try await store.write(changes, areEarly: areEarly)
     if !changes.isEmpty { executor.rowLockFlag?.noteMove(in: table.id, before: keyValues.mark()) }
     for change in changes {
