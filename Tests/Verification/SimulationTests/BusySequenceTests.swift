@@ -13,8 +13,9 @@ struct BusySequenceTests {
 
   private func numbers(_ text: String) -> [Int] { text.split(separator: " ").compactMap { Int($0) } }
 
+  /// The name depends on the row, so the calls take their values one by one, as many statements would.
   private func take(_ count: Int, of name: String = "s") -> String {
-    "SELECT nextval('\(name)') FROM generate_series(1, \(count))"
+    "SELECT nextval('\(name)' || repeat('', n)) FROM generate_series(1, \(count)) n"
   }
 
   private func catalogEntries(_ cluster: SimulatedCluster) throws -> UInt64 {
