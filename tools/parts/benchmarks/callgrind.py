@@ -63,7 +63,8 @@ class Profile:
                     callee = line[4:-1]
                 elif line.startswith("calls="):
                     is_call = True
-                    if callee in _ALLOCATORS:
+                    # The program's own malloc calls that of tcmalloc.
+                    if callee in _ALLOCATORS and function not in _ALLOCATORS:
                         self.allocations += int(line[6:].split()[0])
                 elif line.startswith("totals:"):
                     require(self.instructions.total() - before == int(line.split()[1]), f"the counts in {file} miss its total")
