@@ -11,6 +11,8 @@ from typing import Any
 
 from parts.hosting.hosts import ROOT
 
+from . import refusals
+
 FENCE = r"^[ ]*```(?P<language>[^\n]*)\n(?P<code>.*?)^[ ]*```$"
 COMMENT = r"<!--\s*(?P<comment>.*?)\s*-->"
 SPAN = r"(?P<ticks>`+)(?P<span>[^\n]+?)(?P=ticks)"
@@ -77,6 +79,9 @@ class Page:
 
     def __post_init__(self) -> None:
         text = self.path.read_text()
+        if self.path.name == refusals.PAGE_NAME and text != refusals.page_text():
+            self.problems.append((1, f"the page differs from {refusals.CASES.name}; run tools/manual --write-refusals"))
+            text = refusals.page_text()
         mark = ""
         last_run: Block | None = None
         for part in PART.finditer(text):
@@ -179,7 +184,7 @@ class Page:
         if not states:
             if hidden:
                 self.problems.append((line, "the row has no cell that is only an SQLSTATE"))
-        elif tests and not hidden:
+        elif tests and not examples:
             self.rows_marked += 1
         elif examples:
             self.steps += [Refusal(line, sql.replace("\\|", "|"), states[0]) for sql in examples]
