@@ -39,6 +39,8 @@ package struct Dependents {
   }
   /// All that goes as a whole: the objects that were named, those that need them, and what belongs to either.
   package private(set) var gone: Set<TableID> = []
+  /// All that goes, and the objects that lose a part.
+  package var affected: Set<TableID> { gone.union(found.map(\.part.holder.id)) }
   private var found: [Found] = []
 
   private enum Part {
@@ -49,6 +51,14 @@ package struct Dependents {
     case trigger(TableDescriptor, String)
     case columnDefault(TableDescriptor, ColumnDescriptor)
     case column(TableDescriptor, ColumnDescriptor)
+
+    var holder: TableDescriptor {
+      switch self {
+      case .object(let object), .foreignKey(let object, _), .policy(let object, _), .check(let object, _),
+        .trigger(let object, _), .columnDefault(let object, _), .column(let object, _):
+        object
+      }
+    }
 
     /// As messages name it.
     var shown: String {

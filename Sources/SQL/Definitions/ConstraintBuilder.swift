@@ -154,7 +154,7 @@ struct ConstraintBuilder {
       throw .unsupported(
         "TABLESPACE for an index of a partitioned table", hint: "Leave it out: its entries lie where the rows do.")
     }
-    return try context.catalog.tablespaceID(named: name)
+    return try context.authorize(placingIn: try context.catalog.tablespaceID(named: name)).value
   }
 
   private func made(
@@ -293,6 +293,7 @@ struct ConstraintBuilder {
       }
       positions.append(position)
     }
+    positions = try context.authorize(referringTo: positions, of: referenced).value
     guard columns.count == positions.count else {
       throw SQLError(
         "42830", "number of referencing and referenced columns for foreign key disagree", at: constraint.location)

@@ -62,7 +62,7 @@ extension Definer {
     guard syntax.replaces else {
       throw SQLError("42723", "function \"\(function.name)\" already exists with same argument types")
     }
-    try rights.requireOwnership(of: known)
+    _ = try authorize(changing: known)
     guard known.traits.aggregate != nil else { throw SQLError(.wrongObjectType, "cannot change routine kind") }
     guard known.function?.result == function.result else {
       throw SQLError("42P13", "cannot change return type of existing function")

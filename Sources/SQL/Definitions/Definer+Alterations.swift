@@ -347,7 +347,7 @@ extension Definer {
       guard !table.isRegional else { throw .unsupported("ENFORCED or NOT ENFORCED for a key of a regional table") }
       // The writers of the referenced table have to follow, too.
       try await requireNoPendingChecks(of: name, in: table, changes)
-      try await changes.redefine(key.referencedTable) { _ in }
+      try await changes.raiseVersion(of: key.referencedTable)
     }
     try await changes.redefine(table.id) { table in
       guard let place = table.foreignKeys.firstIndex(where: { $0.name == name }) else { return }

@@ -57,7 +57,7 @@ extension Definer {
       dataPlane.catalog.holder(of: object.id, besides: session.openTransaction?.id) != nil
     else { return }
     // The end of that transaction makes this change stale.
-    try await schemaChanges(command).redefine(object.id) { _ in }
+    try await schemaChanges(command).raiseVersion(of: object.id)
   }
 }
 

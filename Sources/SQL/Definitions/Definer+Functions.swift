@@ -37,7 +37,7 @@ extension Definer {
         return
       }
       guard syntax.replaces else { throw Self.existing(function) }
-      try rights.requireOwnership(of: known)
+      _ = try authorize(changing: known)
       try known.function?.requireReplaceable(by: function, named: known.name)
       guard let old = known.function, old.shownResult == function.shownResult,
         old.columns.map(\.typeName) == function.columns.map(\.typeName) || old.result.kind != .record

@@ -65,7 +65,7 @@ extension Definer {
     return SchemaChanges(
       dataPlane: dataPlane, loop: session.loop, queryLoop: session.queryLoop, transaction: nil, isFinal: true,
       options: options, limits: executor.limits, deadline: executor.deadline, activity: session.activity,
-      basis: CatalogBasis(), creator: rights)
+      basis: CatalogBasis(), creator: rights, clearance: clearance)
   }
 
   private func indexes(of target: ReindexSyntax) throws(SQLError) -> [IndexDescriptor] {
@@ -73,8 +73,9 @@ extension Definer {
     switch target {
     case .index(let relation): return try index(named: relation).map { [$0] } ?? []
     case .table(let relation):
-      if let named = context.object(relation), try authorize(maintaining: named).value.partition != nil {
-        return indexes(ofPartition: named)
+      if let named = context.object(relation) {
+        let table = try authorize(maintaining: named).value
+        if table.partition != nil { return indexes(ofPartition: table) }
       }
       // A system relation has no index. `reindexdb` names those of `information_schema`.
       if case .view = try context.relation(relation) { return [] }
@@ -84,17 +85,18 @@ extension Definer {
       guard catalog.schema(named: name) != nil || ["pg_catalog", "information_schema", "sys"].contains(name) else {
         throw SQLError("3F000", "schema \"\(name)\" does not exist")
       }
-      return catalog.objects(in: name).flatMap { $0.partition == nil ? $0.indexes : indexes(ofPartition: $0) }
+      guard let schema = catalog.schema(named: name) else { return [] }
+      let tables = try authorize(maintaining: catalog.objects(in: name), in: schema)
+      return tables.value.flatMap { $0.partition == nil ? $0.indexes : indexes(ofPartition: $0) }
     case .database(let name, let isSystem):
       guard facts.record(ofDatabase: name ?? facts.database) == facts.record(ofDatabase: facts.database) else {
         throw SQLError(.featureNotSupported, "can only reindex the currently open database")
       }
-      if isSystem { return [] }
       let own = catalog.sortedTables.filter { table in
-        !table.isOfOtherDatabase && table.schema != "sys"
+        !isSystem && !table.isOfOtherDatabase && table.schema != "sys"
           && (TemporarySchema.processID(of: table.schema) ?? facts.processID) == facts.processID
       }
-      return own.flatMap(\.indexes)
+      return try authorize(maintaining: own, in: nil).value.flatMap(\.indexes)
     }
   }
 

@@ -18,6 +18,7 @@ package struct Definer {
   let sourceText: String
   package let executor: Executor
   let basis = CatalogBasis()
+  let clearance: Clearance
 
   package init(session: any DefiningSession, statement: ParsedScript.Statement, sourceText: String, executor: Executor)
   {
@@ -25,6 +26,7 @@ package struct Definer {
     self.statement = statement
     self.sourceText = sourceText
     self.executor = executor
+    clearance = Clearance(in: session.catalog)
   }
 
   package var dataPlane: any DataPlane { executor.dataPlane }
@@ -164,7 +166,7 @@ package struct Definer {
       dataPlane: dataPlane, loop: session.loop, queryLoop: session.queryLoop,
       transaction: try session.transaction(isOneStep: isOneStep),
       isFinal: session.hasNoSavepoint, options: executor.transactionOptions, limits: executor.limits,
-      deadline: executor.deadline, activity: session.activity, basis: basis, creator: rights)
+      deadline: executor.deadline, activity: session.activity, basis: basis, creator: rights, clearance: clearance)
   }
 
   package func notice(_ notice: SQLError, _ severity: NoticeSeverity) async throws(SQLError) {

@@ -25,7 +25,8 @@ package struct IndexRetraining: Sendable {
       dataPlane: dataPlane, loop: loop, queryLoop: queryLoop, transaction: nil, isFinal: true,
       options: TransactionOptions(lockTimeoutMilliseconds: Self.lockTimeoutMilliseconds), limits: limits,
       deadline: deadline, activity: activity, basis: CatalogBasis(),
-      creator: Rights(.superuser, in: dataPlane.catalog, database: activity.database))
+      creator: Rights(.superuser, in: dataPlane.catalog, database: activity.database),
+      clearance: Clearance(in: dataPlane.catalog))
   }
 
   package func run(_ id: TableID) async throws(SQLError) {

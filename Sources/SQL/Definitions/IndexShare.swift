@@ -59,7 +59,8 @@ package struct IndexShare: Sendable {
     let changes = SchemaChanges(
       dataPlane: dataPlane, loop: loop, queryLoop: queryLoop, transaction: nil, isFinal: true,
       options: TransactionOptions(), limits: limits, deadline: nil, activity: activity, basis: CatalogBasis(),
-      creator: Rights(.superuser, in: dataPlane.catalog, database: activity.database))
+      creator: Rights(.superuser, in: dataPlane.catalog, database: activity.database),
+      clearance: Clearance(in: dataPlane.catalog))
     do throws(SQLError) {
       try await dataPlane.requireCurrentCatalog(deadline: nil)
       // Only a snapshot that is taken in this state lacks no row.

@@ -29,13 +29,14 @@ package struct SchemaChanges: Sendable {
   let basis: CatalogBasis
   /// Owns the objects that the statement creates.
   let creator: Rights
+  let clearance: Clearance
 
   /// The same as part of a transaction that ends with the statement.
   func within(_ transaction: any Transaction) -> SchemaChanges {
     SchemaChanges(
       dataPlane: dataPlane, loop: loop, queryLoop: queryLoop, transaction: transaction, isFinal: true, options: options,
       limits: limits,
-      deadline: deadline, activity: activity, basis: basis, creator: creator)
+      deadline: deadline, activity: activity, basis: basis, creator: creator, clearance: clearance)
   }
 
   /// Runs `body` in the statement's transaction, or else in a `READ COMMITTED` one that ends with it.
@@ -62,11 +63,17 @@ package struct SchemaChanges: Sendable {
 
   @discardableResult
   package func change(_ change: CatalogChange) async throws(SQLError) -> CatalogChangeResult {
-    try await self.change(change.made(by: creator, in: catalog), madeFrom: basis.version)
+    try await send(try authorized(change.made(by: creator, in: catalog)), madeFrom: basis.version)
   }
 
-  private func change(_ change: CatalogChange, madeFrom version: UInt64?) async throws(SQLError) -> CatalogChangeResult
+  private func authorized(_ change: CatalogChange) throws(SQLError) -> Authorized<CatalogChange> {
+    try clearance.authorize(change, by: creator, in: catalog)
+  }
+
+  private func send(_ authorized: Authorized<CatalogChange>, madeFrom version: UInt64?) async throws(SQLError)
+    -> CatalogChangeResult
   {
+    let change = authorized.value
     activity.changes(change.changedTable)
     defer { activity.changes(nil) }
     let made = version.map { CatalogChange.made(change, from: $0) } ?? change
@@ -84,20 +91,38 @@ package struct SchemaChanges: Sendable {
   package func redefine(
     _ id: TableID, _ body: (inout TableDescriptor) throws(SQLError) -> Void
   ) async throws(SQLError) {
-    while true {
-      let read = catalog
-      guard var object = read.tables[id] else {
-        throw SQLError(.undefinedTable, "the object was dropped by another statement")
-      }
-      let version = object.version
+    try await sendUntilCurrent(id) { read throws(SQLError) in
+      guard var object = read.tables[id] else { return nil }
       let owner = read.owningExtension(of: object)
       try body(&object)
       if let name = owner?.extensionName, name != Extension.cron.name, read.owningExtension(of: object) == nil {
         throw .unsupported("renaming or moving a member of the extension \(name)")
       }
+      return try authorized(.redefine(object))
+    }
+  }
+
+  /// Raises the version of an object, and changes nothing else.
+  /// - Returns: the version before.
+  @discardableResult
+  package func raiseVersion(of id: TableID) async throws(SQLError) -> UInt32 {
+    try await sendUntilCurrent(id) { clearance.authorize(locking: id, in: $0) }
+  }
+
+  /// Makes the change of an object again while other statements are first.
+  /// - Returns: the version of the object that it has replaced.
+  @discardableResult
+  private func sendUntilCurrent(_ id: TableID, _ make: (CatalogSnapshot) throws(SQLError) -> Authorized<CatalogChange>?)
+    async throws(SQLError) -> UInt32
+  {
+    while true {
+      let read = catalog
+      guard let version = read.tables[id]?.version, let change = try make(read) else {
+        throw SQLError(.undefinedTable, "the object was dropped by another statement")
+      }
       do throws(SQLError) {
-        _ = try await change(.redefine(object), madeFrom: basis.version ?? read.version)
-        return
+        _ = try await send(change, madeFrom: basis.version ?? read.version)
+        return version
       } catch  where error.isStaleChange && basis.version == nil {
         try await dataPlane.awaitCatalog(after: read.version, on: loop)
       } catch {
@@ -119,7 +144,7 @@ package struct SchemaChanges: Sendable {
   /// - Returns: the object as it is from then on.
   @discardableResult
   func lock(_ id: TableID) async throws(SQLError) -> TableDescriptor {
-    if let transaction, dataPlane.catalog.pending[id]?.owner != transaction.id { try await redefine(id) { _ in } }
+    if let transaction, dataPlane.catalog.pending[id]?.owner != transaction.id { try await raiseVersion(of: id) }
     return try table(id)
   }
 

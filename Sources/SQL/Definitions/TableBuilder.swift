@@ -121,15 +121,8 @@ struct TableBuilder {
 
   // MARK: - LIKE
 
-  private func source(of like: TableLikeSyntax) throws(SQLError) -> TableDescriptor {
-    switch try context.relation(like.relation) {
-    case .table(let table), .query(let table, _): return context.withDomains(context.catalog.presented(table))
-    case .view: throw .unsupported("LIKE a system view", at: like.relation.location)
-    }
-  }
-
   private mutating func copyColumns(_ like: TableLikeSyntax) throws(SQLError) {
-    let source = try source(of: like)
+    let source = try context.source(of: like)
     // What a partition has of its own is named after it. While it is detached, it has a passing name.
     let isPartition = context.catalog.tables[source.id]?.partition != nil
     let notNulls = context.catalog.listedNotNulls(of: source, in: context.dialect).filter {
@@ -180,7 +173,7 @@ struct TableBuilder {
   private mutating func copyConstraints(
     _ like: TableLikeSyntax, to builder: inout ConstraintBuilder
   ) throws(SQLError) {
-    let source = try source(of: like)
+    let source = try context.source(of: like)
     let made = columns
     let places = source.columns.map { column in made.firstIndex { $0.name == column.name } ?? 0 }
     func moved(_ expression: Expression) -> Expression { expression.mapColumns { places[$0] } }
@@ -582,4 +575,14 @@ extension ConstraintSyntax {
 extension DefaultValue {
   /// Marks a generated column until all columns are known, and its expression can be bound.
   fileprivate static let toBeGenerated = generated(.constant(.null, .text), sql: "")
+}
+
+extension BindingContext {
+  func source(of like: TableLikeSyntax) throws(SQLError) -> TableDescriptor {
+    switch try relation(like.relation) {
+    case .table(let table), .query(let table, _):
+      return withDomains(catalog.presented(try authorize(copying: table).value))
+    case .view: throw .unsupported("LIKE a system view", at: like.relation.location)
+    }
+  }
 }

@@ -53,7 +53,9 @@ extension Definer {
   /// Stores the access of objects, and shared objects whole.
   /// - Parameter changes: of a statement that has further steps.
   func store(_ given: [TableDescriptor], by command: String, in changes: SchemaChanges? = nil) async throws(SQLError) {
-    let objects = markingFormerRolesOfBearers(given)
+    let objects = try markingFormerRolesOfBearers(given).map { object throws(SQLError) in
+      try authorize(storingAccessOf: object).value
+    }
     if objects.isEmpty { return }
     let isAccessAlone = !objects.contains(where: \.isShared)
     let changes =

@@ -25,12 +25,8 @@ extension Definer {
     case .createFunction(let create):
       try requireCreation(of: create.name)
       for type in create.parameters.map(\.type) + (create.result.map { [$0] } ?? []) { try requireUsage(of: type) }
-    case .createIndex(let create): try requireTablespace(create.tablespace)
     case .refreshView(let relation, _, _), .reindex(.index(let relation)), .reindex(.table(let relation)):
       try bindingContext().requireUsage(ofSchema: relation.schema)
-    case .reindex(.schema(let name)):
-      if !rights.owns(ownDatabase), !rights.hasPrivileges(of: .maintain) { try requireOwnership(ofSchema: name) }
-    case .reindex(.database): if !rights.hasPrivileges(of: .maintain) { try rights.requireOwnership(of: ownDatabase) }
     case .dropTables(let relations, _, _), .dropIndexes(let relations, _, _, _), .dropObjects(_, let relations, _, _),
       .truncate(let relations, _, _):
       for relation in relations { try bindingContext().requireUsage(ofSchema: relation.schema) }
@@ -51,8 +47,7 @@ extension Definer {
     case .tablespace(let name, _, _): throw .denied("must be owner of tablespace \(name)")
     // These have each object authorized that they find.
     case .access, .trigger, .policy, .alterTable, .alterSequence, .alterEnumeration, .alterDomain, .alterFunction,
-      .rename,
-      .moveToSchema, .comment:
+      .rename, .moveToSchema, .comment, .createIndex, .reindex(.schema), .reindex(.database):
       break
     case .typeDefinition(.createComposite(let name, _)), .typeDefinition(.createRange(let name, _)):
       try requireCreation(of: name)
@@ -63,11 +58,7 @@ extension Definer {
 
   private func requirePrivileges(for create: CreateTableSyntax) throws(SQLError) {
     try requireCreation(of: create.relation)
-    for like in create.likes { if let source = try named(like.relation) { try rights.require(.select, on: source) } }
     for column in create.columns { try requireUsage(of: column.type) }
-    for constraint in create.constraints + create.columns.flatMap(\.constraints) {
-      try requirePrivileges(for: constraint)
-    }
   }
 
   func requirePrivileges(for alteration: AlterationSyntax, of table: TableDescriptor) throws(SQLError) {
@@ -87,34 +78,12 @@ extension Definer {
       case .unique, .primaryKey, .deferrablePrimaryKey, .exclusion: try requireCreation(in: table.schema)
       default: break
       }
-      try requirePrivileges(for: constraint)
     }
-  }
-
-  private func requirePrivileges(for constraint: ConstraintSyntax) throws(SQLError) {
-    if let name = constraint.tablespace { try requireTablespace(name) }
-    guard case .foreignKey(let key) = constraint.kind, let table = try named(key.referenced) else { return }
-    let shown = catalog.presented(table)
-    let primary = shown.immediateKeyPositions?.map { shown.columns[$0].name } ?? []
-    let context = bindingContext()
-    context.authorize(.references, on: key.referencedColumns.isEmpty ? primary : key.referencedColumns, of: table)
-    try context.requirePrivileges()
   }
 
   // MARK: Objects
 
   var ownDatabase: TableDescriptor { shown(facts.databaseObject(in: catalog)) }
-
-  /// An object that the statement only refers to.
-  private func named(_ relation: RelationSyntax) throws(SQLError) -> TableDescriptor? {
-    let context = bindingContext()
-    try context.requireUsage(ofSchema: relation.schema)
-    return context.object(relation)
-  }
-
-  private func requireOwnership(ofSchema name: String) throws(SQLError) {
-    if let schema = catalog.schema(named: name) { try rights.requireOwnership(of: schema) }
-  }
 
   /// Comes before the statement makes a temporary schema, or binds a query.
   private func requireCreation(of relation: RelationSyntax) throws(SQLError) {
@@ -131,13 +100,6 @@ extension Definer {
   private func requireTemporary() throws(SQLError) {
     guard !rights.has(.temporary, on: ownDatabase) else { return }
     throw .denied("permission denied to create temporary tables in database \"\(facts.database)\"")
-  }
-
-  /// - Parameter name: nil for `default_tablespace`.
-  private func requireTablespace(_ name: String?) throws(SQLError) {
-    do throws(SQLError) { _ = try tablespace(named: name) } catch {
-      if error.state == .insufficientPrivilege { throw error }
-    }
   }
 
   func requireUsage(of type: TypeNameSyntax) throws(SQLError) {

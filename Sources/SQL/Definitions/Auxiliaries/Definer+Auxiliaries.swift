@@ -34,14 +34,14 @@ extension Definer {
     case .createEventTrigger(let syntax): try await create(syntax)
     case .change(let name, let change):
       guard let object = try await auxiliary(name, ifExists: false) else { return }
-      try rights.requireOwnership(of: shown(object))
+      _ = try authorize(changing: object)
       try await apply(change, to: object, by: syntax.command)
     case .drop(let names, let ifExists, let cascade):
       try session.requireWritable(syntax.command)
       var dropped: [Authorized<TableID>] = []
       for name in names {
         guard let object = try await auxiliary(name, ifExists: ifExists) else { continue }
-        try rights.requireOwnership(of: shown(object))
+        _ = try authorize(changing: object)
         dropped.append(try authorize(dropping: object))
       }
       try await drop(dropped, cascade: cascade, by: syntax.command)

@@ -94,7 +94,8 @@ package struct TableConversion: Sendable {
       dataPlane: cluster, loop: loop, queryLoop: makeQueryLoop(), transaction: nil, isFinal: true,
       options: TransactionOptions(lockTimeoutMilliseconds: Self.lockTimeoutMilliseconds), limits: limits, deadline: nil,
       activity: SessionActivity(facts: facts, startMicroseconds: 0), basis: CatalogBasis(),
-      creator: Rights(.superuser, in: cluster.catalog, database: facts.database))
+      creator: Rights(.superuser, in: cluster.catalog, database: facts.database),
+      clearance: Clearance(in: cluster.catalog))
     try await alone.inTransaction { changes throws(SQLError) in
       changes.basis.version = changes.catalog.version
       guard var move = TableMove(of: table, to: table.tablespace, changes) else { throw .rewriteLost(table.name) }

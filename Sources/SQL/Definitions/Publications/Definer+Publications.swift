@@ -19,7 +19,7 @@ extension Definer {
       object = try await createPublication(syntax.name, hasAllTables: hasAllTables, changes)
     } else {
       object = try publication(named: syntax.name)
-      try rights.requireOwnership(of: shown(object))
+      _ = try authorize(changing: object)
     }
     guard var own = object.publication else { return }
     try own.apply(syntax.options)

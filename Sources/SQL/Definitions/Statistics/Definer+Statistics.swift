@@ -65,7 +65,7 @@ extension Definer {
   /// The objects that `LIKE … INCLUDING STATISTICS` gives to a new table, each with the comment that it gets.
   func statisticsObjects(copiedBy likes: [TableLikeSyntax]) -> [(object: StatisticsObject, comment: String?)] {
     likes.filter { $0.options.contains(.statistics) }.flatMap { like in
-      let all = bindingContext().object(like.relation).map { catalog.statisticsObjects(on: $0.id) } ?? []
+      let all = (try? bindingContext().source(of: like)).map { catalog.statisticsObjects(on: $0.id) } ?? []
       return all.compactMap { own in
         own.statisticsObject.map { ($0, like.options.contains(.comments) ? own.comments[.whole] : nil) }
       }

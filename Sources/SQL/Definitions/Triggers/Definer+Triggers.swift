@@ -24,10 +24,10 @@ extension Definer {
     let known = table.trigger(named: name).flatMap { catalog.isCopy($0, in: table) ? nil : $0 }
     if case .create(let syntax) = change {
       try requireUpgradedCluster(for: "triggers")
-      try rights.require(.trigger, on: table)
+      _ = try authorize(addingTriggerTo: table)
       let trigger = try TriggerBuilder(table: catalog.presentedInTableOrder(table), context: context).build(syntax)
       for partition in trigger.isForEachRow ? catalog.partitions(below: table) : [] {
-        try rights.require(.trigger, on: partition)
+        _ = try authorize(addingTriggerTo: partition)
       }
       if table.partition != nil, !trigger.suitsPartition {
         throw .unsupported(
@@ -51,7 +51,7 @@ extension Definer {
       guard isMissingFine else { throw Self.missing(name, on: table) }
       return try await skip("trigger \"\(name)\" for relation \"\(table.name)\" does not exist")
     }
-    try rights.requireOwnership(of: table)
+    _ = try authorize(changing: table)
     var renamed: (old: String, new: String)?
     if case .rename(let new) = change { renamed = (name, new) }
     try await changes.changeTriggers(of: table, renamed: renamed) { () async throws(SQLError) in
@@ -211,7 +211,7 @@ extension Definer {
 
   /// Writers of a partition know only the version of its table. So that changes with the partition's triggers and policies.
   func holdRows(of object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
-    if let table = object.partition?.table { try await changes.redefine(table) { _ in } }
+    if let table = object.partition?.table { try await changes.raiseVersion(of: table) }
   }
 
   private static func missing(_ name: String, on table: TableDescriptor) -> SQLError {

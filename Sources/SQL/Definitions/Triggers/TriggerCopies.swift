@@ -19,7 +19,7 @@ extension SchemaChanges {
   ) async throws(SQLError) {
     guard object.partition != nil || object.isDivided else { return try await body() }
     // Writers of a partition know only the version of its table.
-    try await redefine(object.partition?.table ?? object.id) { _ in }
+    try await raiseVersion(of: object.partition?.table ?? object.id)
     let before = catalog
     let parts = ([try table(object.id)] + before.partitions(below: object)).filter { $0.partition != nil }
     for part in parts where part.triggers.contains(where: { before.isCopy($0, in: part) }) {

@@ -68,7 +68,7 @@ extension Definer {
     guard let found = bindingContext().object(name) else {
       throw SQLError(.undefinedTable, "relation \"\(name.name)\" does not exist")
     }
-    try rights.requireOwnership(of: found)
+    _ = try authorize(changing: found)
     guard found.isComposite else { throw SQLError(.wrongObjectType, "\"\(found.name)\" is not a composite type") }
     return found
   }

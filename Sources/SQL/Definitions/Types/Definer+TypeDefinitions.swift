@@ -26,7 +26,7 @@ extension Definer {
       try await changeLanguageExtension(change)
     case .change(let type, let name, let change):
       guard let object = try await collationOrExtension(name, type, ifExists: false) else { return }
-      try rights.requireOwnership(of: shown(object))
+      _ = try authorize(changing: object)
       try await apply(change, to: object, try schemaChanges(syntax.command))
     case .drop(let type, let names, let ifExists, let cascade):
       try session.requireWritable(syntax.command)

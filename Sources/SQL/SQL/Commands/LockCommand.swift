@@ -66,8 +66,7 @@ enum LockCommand {
     let owner = try session.beginData().id
     for table in tables where session.dataPlane.catalog.pending[table.id]?.owner != owner {
       do throws(SQLError) {
-        var before = table.version
-        try await changes.redefine(table.id) { before = $0.version }
+        let before = try await changes.raiseVersion(of: table.id)
         if let after = session.catalog.tables[table.id]?.version {
           session.routines.lockedVersions.note(table.id, from: before, to: after, in: owner)
         }
