@@ -161,7 +161,7 @@ let modules: [Target] = [
 
   // Model: expressions, and the descriptions of tables and placement that all layers share.
   module("Model/PlacementRules", ["Keys", "Values"], settings: compact),
-  module("Model/Expressions", ["Batches", "Coding", "Encodings", "Mutants", "Values"]),
+  module("Model/Expressions", ["Batches", "CHeap", "Coding", "Encodings", "Mutants", "Values"]),
   module("Model/Schema", ["Batches", "Coding", "Expressions", "Keys", "PlacementRules", "Values"]),
   module(
     "Model/CatalogChanges", ["Coding", "Expressions", "Keys", "PlacementRules", "Schema", "Values"], settings: cold),

@@ -44,6 +44,23 @@ extension ExtremeCallTests {
     #expect(cost.cancelDelay < Self.cancelDelayMax)
   }
 
+  /// The call's own work is on another thread. A call that ignored the cancel would return its result.
+  @Test(
+    "A cancel ends the wait for one pass over many MiB",
+    arguments: ["upper", "initcap", "md5", "reverse", "string_to_table", "texticlike"])
+  func onePass(name: String) throws {
+    let function = try #require(
+      Self.functions(of: .function).first { $0.name == name && $0.argumentTypes.allSatisfy { $0 == .text } })
+    let text = Datum.text(String(repeating: "aé b", count: 2 << 20))
+    let arguments = function.argumentTypes.indices.map { $0 == 0 ? text : .text("%x") }
+    let looks = Atomic(0)
+    let context = TranscriptTests.context.stopping { looks.add(1, ordering: .relaxed).newValue > 1 }
+    let error = #expect(throws: SQLError.self) {
+      try function.run(arguments, function.argumentTypes.map { SQLType($0) }, SQLType(function.returnType), context)
+    }
+    #expect(error?.state == .queryCanceled)
+  }
+
   /// - Parameter isAlone: whether only one argument is large.
   /// - Returns: whether a call with larger values is worth it.
   private func checkLarge(_ function: BuiltinFunction, _ large: LargeValues, isAlone: Bool) -> Bool {

@@ -86,9 +86,17 @@ void apus_heap_write_off(apus_heap_account *account) {
   pthread_mutex_unlock(&lock);
 }
 
+void apus_heap_retain(apus_heap_account *account) {
+  pthread_mutex_lock(&lock);
+  account->references++;
+  pthread_mutex_unlock(&lock);
+}
+
+void apus_heap_release(apus_heap_account *account) { release(account, 0, 0); }
+
 void apus_heap_close(apus_heap_account *account) {
   apus_heap_write_off(account);
-  release(account, 0, 0);
+  apus_heap_release(account);
 }
 
 size_t apus_heap_bytes(apus_heap_account *account) {

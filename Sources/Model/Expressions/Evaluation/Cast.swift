@@ -13,10 +13,12 @@ package struct Cast: Sendable {
   /// - Throws: what the conversion throws; 42846 for one that there is none of, which only hostile bytes can ask for.
   package func apply(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
     if datum.isNull { return .null }
-    if (from.representation == .text) != (to.representation == .text) { try context.checkCancellation() }
+    let passesText = (from.representation == .text) != (to.representation == .text)
+    if passesText { try context.checkCancellation() }
+    let isLong = passesText && datum.heapSizeEstimate >= EvaluationContext.longWorkBytes
     let isAlike = from.kind == to.kind && (to.composite == nil || to == from)
     let converted: Datum
-    do { converted = isAlike ? datum : try convert(datum, context) } catch {
+    do { converted = isAlike ? datum : isLong ? try convertLong(datum, context) : try convert(datum, context) } catch {
       // PostgreSQL 18 takes JSON's null for NULL.
       guard context.settings.dialect >= .postgres18, case .jsonb(let document) = datum, document.root.kind == .null
       else { throw error }
@@ -34,6 +36,11 @@ package struct Cast: Sendable {
     guard to.modifier == .none else { return false }
     if let from = IntegerWidth(from.kind), let to = IntegerWidth(to.kind) { return to.rawValue >= from.rawValue }
     return [.text, .varchar].contains(from.kind) && [.text, .varchar].contains(to.kind)
+  }
+
+  @inline(never)
+  private func convertLong(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
+    try context.abandonable { context throws(SQLError) in try convert(datum, context) }
   }
 
   private func convert(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {

@@ -24,7 +24,7 @@ func compileCall(_ function: BuiltinFunction, _ arguments: [Expression]) -> Lane
       return .truth { (row, context) throws(SQLError) -> Truth in
         try context.checkCancellation()
         switch try body(row, context) {
-        case .text(let text): return Truth(try matcher.matches(text) != isNegated)
+        case .text(let text): return Truth(try matcher.matches(text, context) != isNegated)
         case .null: return .unknown
         default: throw Datum.mismatch("text")
         }
@@ -80,7 +80,9 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
       let x = try a(row, context)
       if isStrict && x.isNull { return .null }
       if mayTakeLong { try context.checkCancellation() }
-      return try demand.run(claiming: demand.bytes(for: x)) { () throws(SQLError) in try body(x) }
+      let bytes = demand.bytes(for: x)
+      if bytes >= demand.longBytes { return try function.call([x], types: [], context) }
+      return try demand.run(claiming: bytes) { () throws(SQLError) in try body(x) }
     }
   case .binary(let body):
     let (a, b) = (lanes[0].value, lanes[1].value)
@@ -96,7 +98,9 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
       let (x, y) = (try a(row, context), try b(row, context))
       if isStrict && (x.isNull || y.isNull) { return .null }
       if mayTakeLong { try context.checkCancellation() }
-      return try demand.run(claiming: demand.bytes(for: x, y)) { () throws(SQLError) in try body([x, y], context) }
+      let bytes = demand.bytes(for: x, y)
+      if bytes >= demand.longBytes { return try function.call([x, y], types: [], context) }
+      return try demand.run(claiming: bytes) { () throws(SQLError) in try body([x, y], context) }
     }
   case .general, .typed, .comparison, .integer, .matching, .distance, .rows, nil:
     let bodies = lanes.map(\.value)

@@ -217,8 +217,22 @@ extension BuiltinFunction {
     }
     if isStrict && arguments.contains(where: \.isNull) { return .null }
     if cost == nil { try context.checkCancellation() }
-    return try demand.run(claiming: demand.bytes(for: arguments)) { () throws(SQLError) in
+    let bytes = demand.bytes(for: arguments)
+    if bytes >= demand.longBytes { return try callLong(implementation, arguments, types(), claiming: bytes, context) }
+    return try demand.run(claiming: bytes) { () throws(SQLError) in
       try compute(implementation, arguments, types, context)
+    }
+  }
+
+  @inline(never)
+  private func callLong(
+    _ implementation: Implementation, _ arguments: [Datum], _ types: [SQLType], claiming bytes: Int,
+    _ context: EvaluationContext
+  ) throws(SQLError) -> Datum {
+    try context.abandonable { [self] context throws(SQLError) in
+      try demand.run(claiming: bytes) { () throws(SQLError) in
+        try compute(implementation, arguments, { types }, context)
+      }
     }
   }
 
@@ -229,7 +243,9 @@ extension BuiltinFunction {
   {
     if isStrict && (x.isNull || y.isNull) { return .null }
     if cost == nil { try context.checkCancellation() }
-    return try demand.run(claiming: demand.bytes(for: x, y)) { () throws(SQLError) in try body(x, y) }
+    let bytes = demand.bytes(for: x, y)
+    if bytes >= demand.longBytes { return try call([x, y], types: [], context) }
+    return try demand.run(claiming: bytes) { () throws(SQLError) in try body(x, y) }
   }
 
   @inline(__always)
@@ -245,7 +261,7 @@ extension BuiltinFunction {
       return .bool(operation.holds(try comparator.compare(arguments[0], arguments[1], context)))
     case .matching(let matching):
       let matcher = try matching.matcher(try arguments[1].string())
-      return .bool(try matcher.matches(try arguments[0].string()) != matching.isNegated)
+      return .bool(try matcher.matches(try arguments[0].string(), context) != matching.isNegated)
     case .integer(let operation, let width):
       return width.datum(
         try operation.apply(try arguments[0].integer(), try arguments[1].integer(), width: width))
@@ -296,10 +312,14 @@ extension BuiltinFunction {
       throw SQLError(.internalError, "function \(name) does not yield rows for \(arguments.count) arguments")
     }
     if isStrict && arguments.contains(where: \.isNull) { return .none }
-    var claim = try MemoryClaim(demand.bytes(for: arguments))
-    var rows = try body(arguments, types, context)
-    claim.end()
-    try rows.countMemory()
-    return rows
+    let bytes = demand.bytes(for: arguments)
+    let make = { @Sendable (context: EvaluationContext) throws(SQLError) -> FunctionRows in
+      var claim = try MemoryClaim(bytes)
+      var rows = try body(arguments, types, context)
+      claim.end()
+      try rows.countMemory()
+      return rows
+    }
+    return bytes >= demand.longBytes ? try context.abandonable(make) : try make(context)
   }
 }

@@ -10,6 +10,8 @@ struct MemoryDemand: Sendable {
   private let second: Int
   /// False where no argument and no result can be large.
   private let isCounted: Bool
+  /// The claim from which a call is `abandonable`.
+  let longBytes: Int
 
   init(_ signature: FunctionSignature, _ implementation: BuiltinFunction.Implementation?) {
     switch implementation {
@@ -21,6 +23,11 @@ struct MemoryDemand: Sendable {
     first = factors.first ?? 0
     second = factors.dropFirst().first ?? 0
     isCounted = factors.contains { $0 > 0 } || signature.returnType.mayBeLarge
+    // A volatile function has effects. Functions of shapes look for a cancel, and keep what they have parsed in their thread.
+    let staysInThread =
+      signature.volatility == .volatile
+      || signature.argumentTypes.contains { $0.representation == .bytes && $0 != .bytea && $0 != .hstore }
+    longBytes = staysInThread ? .max : 8 * EvaluationContext.longWorkBytes
   }
 
   @inline(__always)
@@ -40,9 +47,9 @@ struct MemoryDemand: Sendable {
   /// Runs a call under its claim, and has its result counted for as long as that lives.
   /// - Throws: 53200, and what the call throws.
   @inline(__always)
-  func run(claiming bytes: @autoclosure () -> Int, _ call: () throws(SQLError) -> Datum) throws(SQLError) -> Datum {
+  func run(claiming bytes: Int, _ call: () throws(SQLError) -> Datum) throws(SQLError) -> Datum {
     guard isCounted else { return try call() }
-    var claim = try MemoryClaim(bytes())
+    var claim = try MemoryClaim(bytes)
     let value = try call()
     claim.end()
     try ValueLedger.shared.count(value)

@@ -10,7 +10,12 @@ package struct Matching: Sendable {
     case like(LikePattern)
     case other(@Sendable (String) throws(SQLError) -> Bool)
 
-    func matches(_ text: String) throws(SQLError) -> Bool {
+    func matches(_ text: String, _ context: EvaluationContext) throws(SQLError) -> Bool {
+      guard text.utf8.count >= EvaluationContext.longWorkBytes else { return try matches(text) }
+      return try context.abandonable { _ throws(SQLError) in try matches(text) }
+    }
+
+    private func matches(_ text: String) throws(SQLError) -> Bool {
       switch self {
       case .like(let pattern): return try pattern.matches(text)
       case .other(let matches):

@@ -10,6 +10,9 @@ typedef struct apus_heap_account apus_heap_account;
 apus_heap_account *_Nonnull apus_heap_open(void);
 /// The account must not be used again.
 void apus_heap_close(apus_heap_account *_Nonnull account);
+/// Keeps an account usable beyond `apus_heap_close`, until `apus_heap_release`.
+void apus_heap_retain(apus_heap_account *_Nonnull account);
+void apus_heap_release(apus_heap_account *_Nonnull account);
 /// What the account has allocated so far stops counting.
 void apus_heap_write_off(apus_heap_account *_Nonnull account);
 /// Without the first MiB.

@@ -1,0 +1,96 @@
+import CHeap
+import Glibc
+import Synchronization
+import Values
+
+extension EvaluationContext {
+  /// From this size on, one pass over a value can take a noticeable part of a second.
+  static var longWorkBytes: Int { 2 << 20 }
+
+  /// Computes a value on a thread of its own, and waits for it. A cancel ends the wait at once, so the work need not look for one.
+  ///
+  /// Abandoned work keeps its claims of memory until it ends, which bounds how much of it a node can have.
+  /// - Parameter work: has no effect but its result. Its task is cancelled when it is abandoned.
+  /// - Throws: 57014, and what the work throws.
+  @inline(never)
+  func abandonable<Value: Sendable>(_ work: @escaping @Sendable (EvaluationContext) throws(SQLError) -> Value)
+    throws(SQLError) -> Value
+  {
+    guard isCanceled != nil else { return try work(self) }
+    try checkCancellation()
+    let outcome = Outcome<Value>()
+    let payer = Payer()
+    let own = stopping { Task.isCancelled }
+    let task = Task(executorPreference: NewThreads.shared) {
+      outcome.set(payer.charging { Result { () throws(SQLError) in try work(own) } })
+    }
+    defer { task.cancel() }
+    while true {
+      if let result = outcome.wait() { return try result.get() }
+      try checkCancellation()
+    }
+  }
+}
+
+/// The result of work on another thread.
+private final class Outcome<Value: Sendable>: Sendable {
+  private let result = Mutex<Result<Value, SQLError>?>(nil)
+  nonisolated(unsafe) private let ended = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
+
+  init() { sem_init(ended, 0, 0) }
+
+  deinit {
+    sem_destroy(ended)
+    ended.deallocate()
+  }
+
+  func set(_ new: Result<Value, SQLError>) {
+    result.withLock { $0 = new }
+    sem_post(ended)
+  }
+
+  /// Nil where the work goes on after 10 ms.
+  func wait() -> Result<Value, SQLError>? {
+    var until = timespec()
+    clock_gettime(CLOCK_REALTIME, &until)
+    let (seconds, nanoseconds) = (until.tv_nsec + 10_000_000).quotientAndRemainder(dividingBy: 1_000_000_000)
+    until = timespec(tv_sec: until.tv_sec + seconds, tv_nsec: nanoseconds)
+    sem_timedwait(ended, &until)
+    return result.withLock { $0.take() }
+  }
+}
+
+/// The account that pays for the caller's allocations. Its client may leave before the work ends.
+private final class Payer: Sendable {
+  nonisolated(unsafe) private let account = apus_heap_current()
+
+  init() { account.map(apus_heap_retain) }
+
+  deinit { account.map(apus_heap_release) }
+
+  func charging<Value>(_ work: () -> Value) -> Value {
+    let before = apus_heap_charge_thread(account)
+    defer { _ = apus_heap_charge_thread(before) }
+    return work()
+  }
+}
+
+/// Runs each job on a new thread, so that none waits for abandoned work.
+private final class NewThreads: TaskExecutor {
+  static let shared = NewThreads()
+
+  func enqueue(_ job: consuming ExecutorJob) {
+    let own = UnsafeMutablePointer<UnownedJob>.allocate(capacity: 1)
+    own.initialize(to: UnownedJob(job))
+    let run: @convention(c) (UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? = { argument in
+      guard let own = argument?.assumingMemoryBound(to: UnownedJob.self) else { return nil }
+      own.move().runSynchronously(on: NewThreads.shared.asUnownedTaskExecutor())
+      own.deallocate()
+      return nil
+    }
+    var thread = pthread_t()
+    let status = pthread_create(&thread, nil, run, own)
+    precondition(status == 0, "no thread for long work: errno \(status)")
+    pthread_detach(thread)
+  }
+}
