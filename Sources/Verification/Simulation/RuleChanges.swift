@@ -46,6 +46,14 @@ extension SimulatedCluster {
       let rule = rule(zones: staying.prefix(3))
       core.runtime.loops[0].spawn { _ = try? await core.gateway.change(.tablespace(name, .set(rule)), deadline: nil) }
     }
+    // The voters of global tables need three regions for as long as their rule says so.
+    let name = TablespaceDescriptor.referenceName
+    guard let reference = core.catalog.current.tablespace(named: name) else { return }
+    let options = TablespaceDescriptor.referenceOptions(votersLike: [], nodeCount: staying.count)
+    let needsZone = !reference.rule.blocks.compactMap(\.zone).allSatisfy(zones.contains)
+    let needsRegion = Set(staying.map(region(of:))).count < Set(members.map(region(of:))).count
+    guard needsZone || needsRegion, reference.options != options else { return }
+    core.runtime.loops[0].spawn { _ = try? await core.gateway.change(.tablespace(name, .set(options)), deadline: nil) }
   }
 
   /// A rule of three replicas, with a wildcard block where fewer zones are given.
