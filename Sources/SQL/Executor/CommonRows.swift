@@ -1,6 +1,7 @@
 import Expressions
 import Plan
 import Runtime
+import Schema
 import Synchronization
 import Values
 
@@ -9,6 +10,7 @@ package final class CommonRows: Sendable {
   private let rows = Mutex<[ObjectIdentifier: KeptRows]>([:])
   private let onDemand = Mutex<[ObjectIdentifier: OnDemandRows]>([:])
   private let systemRows = Mutex<[any AnyObject & Sendable]>([])
+  private let definitions = Mutex<CatalogSnapshot?>(nil)
   /// Those of the query around a subquery, whose rows do not change with the subquery's parameters.
   private var around: CommonRows? { outer ?? owner }
   private let outer: CommonRows?
@@ -40,10 +42,19 @@ package final class CommonRows: Sendable {
     systemRows.withLock { kept in if !kept.contains(where: { $0 === rows }) { kept.append(rows) } }
   }
 
+  /// The definitions that the statement's system catalogs show: those that its first scan of one has found.
+  func definitions(orElse current: CatalogSnapshot) -> CatalogSnapshot {
+    definitions.withLock { first in
+      let shown = first ?? current
+      first = shown
+      return shown
+    }
+  }
+
   /// Whether it is as a new one without a query around it.
   var isUnused: Bool {
     around == nil && rows.withLock { $0.isEmpty } && onDemand.withLock { $0.isEmpty }
-      && systemRows.withLock { $0.isEmpty }
+      && systemRows.withLock { $0.isEmpty } && definitions.withLock { $0 == nil }
   }
 
   /// Where rows are kept that no parameter of a subquery changes.

@@ -239,7 +239,8 @@ package struct Executor: Sendable {
       registry: registry,
       views: session.virtualTables, filter: .conjunction(conditions))
     if view.showsDefinitions {
-      let defined = try await transaction?.snapshotCatalog() ?? catalog.asDefined
+      let defined =
+        try await transaction?.snapshotCatalog() ?? commonRows.outermost.definitions(orElse: catalog.asDefined)
       input.catalog = ownStatistics?.applied(to: defined) ?? defined
     }
     input.keepForStatement = { [owner = commonRows.outermost] in owner.keep($0) }

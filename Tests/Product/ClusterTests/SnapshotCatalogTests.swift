@@ -120,6 +120,31 @@ extension ClusterTests {
       #expect(answer == story[1])
     }
 
+    @Test("are the same for all scans of one statement")
+    func oneStatement() throws {
+      try reader.execute(
+        "CREATE FUNCTION sc.widen() RETURNS int LANGUAGE plpgsql AS 'BEGIN ALTER TABLE sc.t ADD later int; RETURN 0; END'"
+      )
+      let counts = try reader.execute(
+        """
+        SELECT (SELECT count(*) FROM pg_attribute WHERE attrelid = 'sc.t'::regclass AND attnum > made)
+        FROM (SELECT sc.widen() AS made FROM pg_class WHERE oid = 'sc.t'::regclass) c
+        """)
+      #expect(counts.rows == [["2"]])
+    }
+
+    @Test("refuse a STABLE function a column that its own statement has converted")
+    func ownConversion() throws {
+      try reader.execute(
+        """
+        INSERT INTO sc.gone VALUES (1);
+        CREATE FUNCTION sc.convert() RETURNS int LANGUAGE plpgsql AS 'BEGIN ALTER TABLE sc.gone ALTER n TYPE text; RETURN 1; END';
+        CREATE FUNCTION sc.counted(int) RETURNS int8 LANGUAGE plpgsql STABLE AS 'BEGIN RETURN (SELECT count(n) FROM sc.gone); END'
+        """)
+      let error = #expect(throws: (any Error).self) { try reader.execute("SELECT sc.counted(sc.convert())") }
+      #expect("\(String(describing: error))".contains("has rewritten a column"))
+    }
+
     @Test("show a STABLE function no rows of a table that its own statement has truncated")
     func ownTruncation() throws {
       try reader.execute(

@@ -19,6 +19,9 @@ struct SettingChanges {
   /// The words behind which a statement of SQL or PL/pgSQL begins.
   private static let openings: Set = [";", "begin", "then", "else", "loop"]
 
+  /// The words that can follow the text of an `EXECUTE`.
+  private static let endings: Set = [";", "into", "using", "loop"]
+
   /// The settings on which expressions depend, also by the words that `SET` has for them.
   private static let readByExpressions: Set = [
     "all", "authorization", "bytea_output", "datestyle", "default_text_search_config", "extra_float_digits",
@@ -58,10 +61,7 @@ struct SettingChanges {
     }
   }
 
-  /// - Parameters:
-  ///   - isDynamic: whether the text is a string that `EXECUTE` may run.
-  ///   - continues: whether it is appended to another string, as the `SET` clause of an `UPDATE` may be.
-  private mutating func read(_ text: String, isDynamic: Bool = false, continues: Bool = false) {
+  private mutating func read(_ text: String) {
     let bytes = Array(text.utf8)
     let tokens = Lexer.tokens(of: bytes)
     let words = tokens.map { token in
@@ -69,14 +69,15 @@ struct SettingChanges {
       return token.kind == .quotedName ? SQLText.unquoted(text) : String(decoding: text, as: UTF8.self).lowercased()
     }
     func word(_ place: Int) -> String { words.indices.contains(place) ? words[place] : "" }
-    let readsStrings = !isDynamic && words.contains("execute")
     for (place, own) in words.enumerated() {
-      if tokens[place].kind == .string {
-        if readsStrings { read(Self.content(ofString: own), isDynamic: true, continues: word(place - 1) == "||") }
+      if own == "execute" {
+        let isLiteral = tokens.dropFirst(place + 1).first?.kind == .string && Self.endings.contains(word(place + 2))
+        // A text that the function computes may be any statement.
+        if isLiteral { read(Self.content(ofString: word(place + 1))) } else { reach = .builtIn }
       } else if own == "set_config", word(place + 1) == "(" {
         let isLiteral = tokens.dropFirst(place + 2).first?.kind == .string
         note(setting: isLiteral ? Self.content(ofString: word(place + 2)) : "")
-      } else if own == "set" || own == "reset", place == 0 && !continues || Self.openings.contains(word(place - 1)) {
+      } else if own == "set" || own == "reset", place == 0 || Self.openings.contains(word(place - 1)) {
         let name = place + (["local", "session"].contains(word(place + 1)) ? 2 : 1)
         if word(name) != "constraints" { note(setting: word(name)) }
       } else if ["into", "update", "from"].contains(own) {

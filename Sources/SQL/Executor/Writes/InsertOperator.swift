@@ -166,7 +166,10 @@ final class InsertOperator: WriteOperator {
     var mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail),
       returning: compiled.plan.returning?.expressions.map { $0.foldConstants(executor.evaluation) })
-    if compiled.hasStableChecks { mutation.session = executor.evaluation.session }
+    if compiled.hasStableChecks {
+      try await statement.session.requireSettings(executor.settings, forChecksOf: table)
+      mutation.session = executor.evaluation.session
+    }
     guard let result = try await executor.result(atLeader: LeaderWrite(.change(mutation)), on: table) else {
       return false
     }

@@ -342,6 +342,9 @@ final class RowWriter {
       sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)
     }
     if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
+    if store.writes.hasStableChecks {
+      try await statement.session.requireSettings(executor.settings, forChecksOf: table)
+    }
     let areEarly = try placer?.noteWrite(of: changes) == true
     do throws(SQLError) {
       try await store.write(

@@ -10,6 +10,8 @@ import Values
 package protocol WritingSession: AnyObject, Sendable {
   /// The statement's transaction. A statement that is one request to a leader never asks for it.
   func transaction() async throws(SQLError) -> any Transaction
+  /// - Throws: 0A000 where the statement's calls have changed a setting that a check of the table reads.
+  func requireSettings(_ first: Settings, forChecksOf table: TableDescriptor) async throws(SQLError)
   /// Evaluates the trigger's `WHEN`.
   /// - Parameter beforeStatements: runs first, unless the function only computes. So it may store the rows that the function could see.
   func holds(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Bool

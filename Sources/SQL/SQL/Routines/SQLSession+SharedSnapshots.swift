@@ -7,7 +7,7 @@ import Values
 /// A function that is not volatile reads at the snapshot of its caller, while its statements are bound to the newest catalog.
 extension SQLSession {
   /// Keeps that snapshot for a statement whose tables have changed since, as long as it has their rows.
-  /// - Throws: 40001 where another transaction has written the rows of such a table anew.
+  /// - Throws: 40001 where another transaction has written the rows of such a table anew, and 0A000 where the statement has.
   func adaptToSnapshot(of frame: RoutineFrame, _ execution: Execution) throws(SQLError) {
     frame.newerIndexes = []
     guard let then = frame.catalogOfSnapshot, case let catalog = catalog, then !== catalog,
@@ -22,17 +22,14 @@ extension SQLSession {
         .serializationFailure, "table \"\(foreign.name)\" was rewritten after the snapshot of the statement",
         hint: "Run the statement again.")
     }
-    // The snapshot finds a storage empty that the statement itself has given a table, as in PostgreSQL.
-    if rewritten.allSatisfy({ then.tables[$0.id]?.storages != $0.storages }) {
-      frame.newerIndexes = changed.flatMap { $0.indexes(newerThan: then) }
-      return
+    // The snapshot finds a storage empty that the statement itself has given a table, as in PostgreSQL. It would miss only the values
+    // of a column that was filled in place.
+    if let converted = rewritten.first(where: { then.tables[$0.id]?.storages == $0.storages }) {
+      throw .unsupported(
+        "a STABLE function that reads table \"\(converted.name)\" after its own statement has rewritten a column",
+        hint: "Call the function in a later statement, or make it VOLATILE.")
     }
-    // The statement itself has converted a column in place, whose values the snapshot would miss.
-    if frame.snapshot == .ofCaller { frame.entry?.resumeCaller = data.suspendStatement() }
-    frame.snapshot = .own
-    frame.beginning = nil
-    frame.catalogOfSnapshot = catalog
-    data.beginStatement()
+    frame.newerIndexes = changed.flatMap { $0.indexes(newerThan: then) }
   }
 }
 

@@ -8,12 +8,12 @@ import Syntax
 import Values
 
 /// What a write computes with the settings that it began with: the checks of its table, which the tablets test, and the defaults
-/// of `COPY`, which are made for a batch of rows. A `BEFORE` trigger must not leave a setting changed on which these depend.
+/// of `COPY`, which are made for a batch of rows. A function or a `BEFORE` trigger must not leave a setting changed on which these depend.
 struct SettingsOfWrite {
   private let table: TableDescriptor
   private let roles: [RoleID]
   private let format: FormatSettings
-  private let defaults: [(expression: Expression, value: Datum?)]
+  private var defaults: [(expression: Expression, value: Datum?)] = []
 
   /// The stable functions that give the same value in any time zone and style.
   private static let timeFunctions: Set = ["now", "statement_timestamp", "transaction_timestamp", "current_setting"]
@@ -24,11 +24,15 @@ struct SettingsOfWrite {
     guard event.trigger.timing == .before, event.operation == .insert || event.operation == .update else { return nil }
     let copied = Self.defaultsOfCopy(into: event.table, session)
     guard !copied.isEmpty || event.table.hasStableChecks else { return nil }
-    table = event.table
-    roles = [session.settings.role, session.settings.sessionRole]
-    format = session.settings.format
+    self.init(of: event.table, under: session.settings)
     let evaluation = session.evaluation(parameters: [])
     defaults = copied.map { ($0, try? $0.evaluate(row: [], evaluation)) }
+  }
+
+  init(of table: TableDescriptor, under settings: Settings) {
+    self.table = table
+    roles = [settings.role, settings.sessionRole]
+    format = settings.format
   }
 
   /// The stable defaults of the columns that a running `COPY` leaves out.
@@ -45,7 +49,7 @@ struct SettingsOfWrite {
   }
 
   func requireUnchanged(in session: isolated SQLSession) throws(SQLError) {
-    let hint = "Change the setting before the statement, or set it back before the trigger returns."
+    let hint = "Change the setting before the statement, or set it back before the function returns."
     for (expression, value) in defaults {
       guard let value, let now = try? expression.evaluate(row: [], session.evaluation(parameters: [])),
         !now.isIdentical(to: value)
@@ -62,6 +66,6 @@ struct SettingsOfWrite {
     }
     let rules = table.columns.flatMap { $0.domain?.rules.compactMap(\.check?.expression) ?? [] }
     guard (table.checks.map(\.expression) + rules).contains(where: { $0.contains(where: isConcerned) }) else { return }
-    throw .unsupported("a trigger that changes a setting which a check of table \"\(table.name)\" reads", hint: hint)
+    throw .unsupported("a function that changes a setting which a check of table \"\(table.name)\" reads", hint: hint)
   }
 }

@@ -242,7 +242,8 @@ extension SQLSession {
   func calls(of caller: CallingStatement, reading scope: SessionOfStatement.Scope = .nothing, sink: any ResultSink)
     -> SessionOfStatement
   {
-    SessionOfStatement(caller, reading: scope, in: self, routines.lockedVersions, codeRoles, sink: sink)
+    SessionOfStatement(
+      caller, reading: scope, in: self, depth: routines.frames.count, routines.lockedVersions, codeRoles, sink: sink)
   }
 
   /// The value of an expression that reads no row.

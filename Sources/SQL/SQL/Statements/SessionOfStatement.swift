@@ -23,17 +23,20 @@ final class SessionOfStatement: @unchecked Sendable {
   private let session: SQLSession
   private let caller: CallingStatement
   private let scope: Scope
+  /// How many routines run around the statement.
+  private let depth: Int
   private let versions: LockedVersions
   private let sink: any ResultSink
   private lazy var triggers = TriggerCalls(from: caller, in: session, sink: sink)
   let codeRoles: CodeRoles?
 
   init(
-    _ caller: CallingStatement, reading scope: Scope, in session: SQLSession, _ versions: LockedVersions,
+    _ caller: CallingStatement, reading scope: Scope, in session: SQLSession, depth: Int, _ versions: LockedVersions,
     _ codeRoles: CodeRoles?, sink: any ResultSink
   ) {
     self.caller = caller
     self.scope = scope
+    self.depth = depth
     self.session = session
     self.versions = versions
     self.codeRoles = codeRoles
@@ -79,6 +82,18 @@ extension SessionOfStatement: WritingSession {
       guard case .keys(let planned, let evaluation) = scope, let catalog else { return [.everything] }
       return planned.keys(in: catalog, evaluation)
     }
+  }
+
+  func requireSettings(_ first: Settings, forChecksOf table: TableDescriptor) async throws(SQLError) {
+    try await requireSettings(first, forChecksOf: table, in: session)
+  }
+
+  private func requireSettings(_ first: Settings, forChecksOf table: TableDescriptor, in session: isolated SQLSession)
+    throws(SQLError)
+  {
+    // A routine that has the rows so far stored runs under settings of its own, which end with it.
+    guard session.routines.frames.count == depth else { return }
+    try SettingsOfWrite(of: table, under: first).requireUnchanged(in: session)
   }
 
   func holds(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Bool {

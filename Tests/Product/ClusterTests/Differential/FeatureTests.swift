@@ -85,6 +85,8 @@ extension ClusterTests {
       try trial.begin(with: [
         "SET TimeZone = 'UTC'",
         "CREATE FUNCTION fly() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN SET LOCAL TimeZone = 9; RETURN NEW; END $$",
+        "CREATE FUNCTION travel() RETURNS int LANGUAGE plpgsql AS $$ BEGIN SET LOCAL TimeZone = 9; RETURN 1; END $$",
+        "CREATE TABLE trips (n int, at timestamptz CHECK (at::date = '2020-01-01'))",
         "CREATE TABLE dated (at timestamptz CHECK (at::date = '2020-01-01'))",
         "CREATE TABLE past (id int, at timestamptz DEFAULT now() CHECK (at <= now()), hour text DEFAULT to_char(now(), 'TZH'))",
         "CREATE TRIGGER fly BEFORE INSERT ON dated FOR EACH ROW EXECUTE FUNCTION fly()",
@@ -92,6 +94,12 @@ extension ClusterTests {
       ])
       func answer(_ text: String) -> Trial.Answers { trial.ask(RandomQuery.Query(text: text)) }
       #expect(answer("INSERT INTO dated VALUES ('2020-01-01 20:00Z')").ours == "ERROR 0A000")
+      for source in [
+        "VALUES (travel(), '2020-01-01 20:00Z')", "SELECT travel(), '2020-01-01 20:00Z' FROM generate_series(1, 2)",
+      ] {
+        #expect(answer("INSERT INTO trips \(source)").ours == "ERROR 0A000")
+      }
+      #expect(!answer("INSERT INTO trips VALUES (1, '2020-01-01 20:00Z')").differ)
       #expect(!answer("INSERT INTO past VALUES (1), (2) RETURNING hour").differ)
       #expect(try trial.servers.copy(["1", "2"], into: "past (id)").contains("0A000"))
       #expect(try trial.servers.copy(["1\t00", "2\t00"], into: "past (id, hour)") == [nil, nil])

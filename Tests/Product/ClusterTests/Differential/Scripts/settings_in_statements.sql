@@ -43,5 +43,7 @@ CREATE FUNCTION leave() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM tra
 CREATE TRIGGER leave BEFORE UPDATE OR DELETE ON visits FOR EACH ROW EXECUTE FUNCTION leave()
 CREATE FUNCTION plan_of(query text) RETURNS text LANGUAGE plpgsql SET enable_seqscan = off AS $$ DECLARE plan text; BEGIN EXECUTE 'EXPLAIN (FORMAT JSON) ' || query INTO plan; RETURN plan; END $$
 SELECT plan_of(change || ' WHERE at < now() - make_interval(days => 1)') ~ 'Index Cond' FROM unnest(ARRAY['DELETE FROM visits', 'UPDATE visits SET note = now()::text']) change
+CREATE FUNCTION run(command text) RETURNS int LANGUAGE plpgsql AS $$ BEGIN EXECUTE command; RETURN 1; END $$
+SELECT run('SET LOCAL TIME ZONE ' || n), to_timestamp(n)::text FROM generate_series(1, 3) n
 DROP OWNED BY usher
 DROP ROLE usher
