@@ -61,6 +61,13 @@ struct PageTests {
     }
   }
 
+  @Test("the chart of the benchmarks shows the figures of their page")
+  func chartIsCurrent() throws {
+    let tool = try Process.run(Self.root.appending(path: "tools/bench"), arguments: ["chart", "--check"])
+    tool.waitUntilExit()
+    #expect(tool.terminationStatus == 0)
+  }
+
   @Test("the links of the packaged manual stay in it and resolve, and its pages have no marks of the tests")
   func packagedLinksResolve() throws {
     let directory = FileManager.default.temporaryDirectory.appending(path: "apus-pages-\(UUID())")
