@@ -1,4 +1,11 @@
 # A secure cluster of three nodes in the namespace apus. Kubernetes.md in the manual shows how to make its secrets.
+#
+# To grow it, raise replicas. Leave FOUNDERS, which is the number of nodes that the cluster began with.
+# To shrink it, though not below FOUNDERS, run `apus node decommission` for the node of the last pod. Then lower replicas, and delete
+# that pod's claim. A pod gets its node's number from the cluster, so look that up with `apus node list`.
+# To upgrade it, change both image fields, wait for `kubectl rollout status`, and run `apus upgrade finalize`.
+# To renew the certificates, run `kubectl -n apus rollout restart statefulset apus`.
+# To encrypt the volumes or change their key, give the secret apus-encryption the entries key and previous-key, and restart the pods.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: apus, namespace: apus}

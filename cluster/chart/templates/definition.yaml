@@ -46,7 +46,9 @@ spec:
                 finalizedVersion: {type: string, description: Set it to version to finalize an upgrade. That cannot be undone.}
                 image: {type: string, pattern: '^(\S*/)?[^\s/:@]+$', description: The repository without a tag.}
                 zones:
-                  description: They get the nodes in turn. A name is a value of the label topology.kubernetes.io/zone.
+                  description: >-
+                    They get the nodes in turn. A name is a value of the label topology.kubernetes.io/zone, and placement rules know
+                    the zone by its region and cloud. Without this field, all nodes count as one zone.
                   type: array
                   minItems: 1
                   x-kubernetes-list-type: map
@@ -66,6 +68,7 @@ spec:
                     size: {type: string, pattern: '^([1-9][0-9]{0,8}(\.[0-9]{1,3})?|0\.[1-9][0-9]{0,2})[MGT]i?$'}
                     className: {type: string}
                 tls:
+                  description: The nodes' certificates, which last 365 days by default.
                   type: object
                   default: {}
                   properties:
@@ -102,17 +105,36 @@ spec:
                     secret: *secret
                     time: {type: string, pattern: '^[ -~]+$'}
                 autoscaling:
+                  description: >-
+                    Adds and removes nodes by their load. A statement counts when it ends, so the operator sees a load only if some
+                    statements end in each minute, or in each quarter of growAfterSeconds if that is shorter. CPU time does not
+                    count, because moving replicas takes CPU time too, and would ask for ever more nodes.
                   type: object
                   required: [maxSize]
                   properties:
-                    maxSize: {type: integer, maximum: 200}
-                    requestsPerNode: {type: integer, minimum: 1, description: Statements and Redis commands in a second.}
-                    runningPerNode: {type: number, minimum: 0.01, default: 8, description: Statements that run at a time.}
-                    growAfterSeconds: {type: integer, minimum: 1, default: 300}
-                    shrinkAfterSeconds: {type: integer, minimum: 1, default: 1800}
+                    maxSize: {type: integer, maximum: 200, description: The most nodes.}
+                    requestsPerNode:
+                      description: The statements and Redis commands that a node should serve in a second. By default there is no limit.
+                      type: integer
+                      minimum: 1
+                    runningPerNode:
+                      description: The statements that a node should run at a time, without those that wait for locks. The default is 8.
+                      type: number
+                      minimum: 0.01
+                      default: 8
+                    growAfterSeconds:
+                      description: The cluster grows when the load has exceeded a limit for so long without a break.
+                      type: integer
+                      minimum: 1
+                      default: 300
+                    shrinkAfterSeconds:
+                      description: The cluster shrinks when the load has fitted into three quarters of fewer nodes' limits for so long.
+                      type: integer
+                      minimum: 1
+                      default: 1800
                 replaceAfterSeconds: {type: integer, minimum: 30, default: 900, description: A node that is silent so long is replaced.}
                 settings:
-                  description: Further settings of the nodes.
+                  description: Further settings of the nodes, such as loops.
                   type: object
                   additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
                 hostRules: {type: string, description: The rules for logins in the form of pg_hba.conf.}
@@ -123,7 +145,10 @@ spec:
                   properties:
                     secret: *secret
                 roles:
-                  description: Roles that the operator creates and keeps so. One that is taken off the list stays in the cluster.
+                  description: >-
+                    Roles that the operator creates and keeps so. One that is taken off the list stays in the cluster. Of the
+                    attributes, only inherit is true by default. Without their fields, a role's memberships, password and time of
+                    expiry stay as they are.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
@@ -140,13 +165,24 @@ spec:
                       inherit: {type: boolean}
                       replication: {type: boolean}
                       bypassrls: {type: boolean}
-                      connectionLimit: &limit {type: integer, minimum: -1, maximum: 2147483647}
-                      inRoles: {type: array, items: *name, description: All roles that it is a member of.}
-                      passwordSecret: *secret
-                      disablePassword: {type: boolean}
+                      connectionLimit: &limit
+                        description: The most sessions on all nodes together. By default there is no limit.
+                        type: integer
+                        minimum: -1
+                        maximum: 2147483647
+                      inRoles: {type: array, items: *name, description: All roles that it is a member of. Others are revoked.}
+                      passwordSecret:
+                        description: >-
+                          A secret whose entry password has the password or its SCRAM verifier in the first line. The nodes get only
+                          the verifier. Deleting the secret leaves the password as it is.
+                        type: string
+                        pattern: '^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$'
+                      disablePassword: {type: boolean, description: Removes the password.}
                       validUntil: {type: string, pattern: '^(infinity|[1-9]\d{3}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}Z)$'}
                 databases:
-                  description: Databases that the operator creates and keeps so. One that is taken off the list stays in the cluster.
+                  description: >-
+                    Databases that the operator creates and keeps so. One that is taken off the list stays in the cluster. Without
+                    the field owner, a new database belongs to apus, and an existing one keeps its owner.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
@@ -159,13 +195,14 @@ spec:
                       owner: *name
                       connectionLimit: *limit
                 resources:
+                  description: The resources of each node's container. The default is one core and 4 GiB.
                   type: object
                   default: {requests: {cpu: 1, memory: 4Gi}, limits: {memory: 4Gi}}
                   properties:
                     requests: &quantities {type: object, additionalProperties: {x-kubernetes-preserve-unknown-fields: true}}
                     limits: *quantities
                 pod:
-                  description: Fields of the pods' specification.
+                  description: Fields of the pods' specification. By default, pods share a machine only if they must.
                   type: object
                   properties:
                     affinity: *any

@@ -152,6 +152,19 @@ def moved_row(scene: Scene) -> None:
         a: COMMIT""")
 
 
+def moved_table(scene: Scene) -> None:
+    """The table shares its group with another one, so it has to be copied."""
+    table = """a: CREATE TABLE other (k int PRIMARY KEY); SELECT create_distributed_table('other', 'k')
+        a: CREATE TABLE t (k int PRIMARY KEY); SELECT create_distributed_table('t', 'k', colocate_with => 'other')"""
+    move = "SELECT update_distributed_table_colocation('t', colocate_with => 'none')"
+    for level, before, failing in (
+        ("REPEATABLE READ", "INSERT INTO t VALUES (1)", move),
+        ("REPEATABLE READ", move, "INSERT INTO t VALUES (1)"),
+        ("SERIALIZABLE", move, "TABLE t"),
+    ):
+        scene.play(f"{table}\na: BEGIN ISOLATION LEVEL {level}; TABLE other\nb: {before}\na: {failing} -- 40001")
+
+
 def catalog_leader(scene: Scene) -> None:
     """The catalog's leader dies before the move has committed."""
     scene.start_cluster(5633, "--nodes 3")
