@@ -55,7 +55,7 @@ import Values
       # What is missing
 
       Types, functions and system relations of PostgreSQL 15 that this database refuses by name, with SQLSTATE 0A000. A test asks for each of them and writes
-      this page. [The manual](../../../apus/apus.docc/Differences.md) lists the statements.
+      this page. [The manual](../../../apus/apus.docc/Refusals.md) lists the statements.
 
       ## Types
 

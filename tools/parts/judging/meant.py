@@ -1,4 +1,4 @@
-"""The differences that Differences.md and Roles.md explain. Each rule's docstring is its reason, as the summary prints it."""
+"""The intended differences from PostgreSQL. Each rule's docstring is its reason, as the summary prints it."""
 
 import re
 from collections import Counter

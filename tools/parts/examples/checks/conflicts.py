@@ -1,6 +1,6 @@
 """The errors that one session gets because of another one."""
 
-from parts.hosting.hosts import require
+from parts.hosting.hosts import Failure, require, wait_until
 
 from .scene import Scene
 
@@ -226,3 +226,19 @@ def write_to_lost_region(scene: Scene) -> None:
 
 def snapshot_during_copy(scene: Scene) -> None:
     scene.play(f"{TABLE}\nb: BEGIN; ALTER TABLE t ALTER v TYPE text\n{SNAPSHOT}\nb: COMMIT\na: SELECT count(*) FROM t -- 40001")
+
+
+def unread_notifications(scene: Scene) -> None:
+    listener = scene.session()
+    sender = scene.session()
+    listener.run("\\set VERBOSITY verbose")
+    pid = listener.value("SELECT pg_backend_pid()")
+    listener.expect("LISTEN news; BEGIN")
+    for _ in range(23):
+        sender.expect("SELECT count(pg_notify('news', n || repeat('x', 7900))) FROM generate_series(1, 100) n")
+    wait_until("the listener is gone", lambda: sender.value(f"SELECT count(*) FROM pg_stat_activity WHERE pid = {pid}") == "0")
+    try:
+        output = listener.run("COMMIT;").output
+    except Failure as end:
+        output = str(end)
+    require("FATAL:  53200" in output, f"the listener's connection does not end with 53200\n{output}")
