@@ -7,6 +7,8 @@
     case answersInOrder
     /// A write that needs no waiting leaves rows alone whose last write is not applied.
     case briefWritesSeeHotRows
+    /// A write or a lock finds out that its row has changed since its snapshot.
+    case writesSeeNewerRows
     /// A replica that lost its data takes no part in its group before it is rebuilt.
     case rebuildsLostReplicas
     /// A second process does not start on a data folder.

@@ -189,8 +189,8 @@ final class ReplicaGroup {
   /// The same without waiting: the value, or "declined".
   func increaseAtOnce(_ key: Int64, in transaction: Transaction, at replica: Int = 0) throws -> String {
     let increase = Self.rows(try Self.increase(key))
-    let answer = HeldTablet(replicas[replica], for: nextContext(of: transaction))?.write(increase, keysFrom: nil)
-    guard let answer else { return "declined" }
+    let attempt = HeldTablet(replicas[replica], for: nextContext(of: transaction))?.write(increase, keysFrom: nil)
+    guard case .done(let answer) = attempt else { return "declined" }
     let token = ask { answers[$0] = .write(.done(answer)) }
     transaction.statements.append(token)
     return self[token]

@@ -16,10 +16,13 @@ struct MutantTests {
     case isolation(String)
     /// Some seed of a workload.
     case simulation(String, flags: [String] = [])
+    /// Each of these has to find it.
+    case each([Finder])
   }
 
   private static func finder(of rule: Rule) -> Finder {
     switch rule {
+    case .writesSeeNewerRows: .each(["local", "remote", "redis"].map { .test("LostUpdateTests/\($0)") })
     case .answersInOrder: .simulation("guard")
     case .briefWritesSeeHotRows: .test("BriefWriteTests/unappliedRow")
     case .checksEmptinessBehindFence: .test("EmptyTableIndexTests/besideInsert")
@@ -107,10 +110,17 @@ struct MutantTests {
       unlink(program + rule.mutantSuffix)
       try #require(link(program, program + rule.mutantSuffix) == 0)
     }
+    try expectFailure(of: Self.finder(of: rule), apus: apus, tests: tests)
+  }
+
+  private func expectFailure(of finder: Finder, apus: String, tests: String) throws {
     var variables = ["APUS_BINARY": apus, "SWIFT_BACKTRACE": "enable=no"]
     let filter: String
     var program = [tests]
-    switch Self.finder(of: rule) {
+    switch finder {
+    case .each(let finders):
+      for finder in finders { try expectFailure(of: finder, apus: apus, tests: tests) }
+      return
     case .simulation(let workload, let flags):
       let output = try Program.run(
         apus,

@@ -86,8 +86,8 @@ extension TabletLeader {
   private func drawEpoch() -> UInt64 { tablet.raft.term.raw << 32 | (drawNumber() & 0xffff_ffff) }
 
   /// A statement was evaluated: what it writes waits for the commit.
-  func keep(_ operation: WriteOperation, in transaction: OpenTransaction) {
-    guard put(operation, into: transaction) else { return }
+  func keep(_ operation: WriteOperation, in transaction: OpenTransaction, _ evaluation: Evaluation) {
+    guard put(operation, into: transaction, evaluation) else { return }
     if mustWaitForSpill(transaction) {
       probe("a statement waits until its transaction has spilled")
       return transaction.heldBack.append(operation)
@@ -101,7 +101,7 @@ extension TabletLeader {
   }
 
   /// Adds what the operation has written to its transaction's; false, and the operation has failed, if that is too much.
-  func put(_ operation: WriteOperation, into transaction: OpenTransaction) -> Bool {
+  func put(_ operation: WriteOperation, into transaction: OpenTransaction, _ evaluation: Evaluation) -> Bool {
     guard id != .catalog || transaction.overlay.byteCount < environment.settings.transactionBytesMax else {
       complete(
         operation,
@@ -122,11 +122,6 @@ extension TabletLeader {
         return false
       }
     }
-    if let table = operation.request.table, let storage = operation.storage, !operation.documents.isEmpty {
-      transaction.note(
-        writing: table.id, version: table.version, in: storage,
-        statement: operation.request.transaction?.statement ?? 0)
-    }
     let statement = operation.request.transaction?.statement ?? 0
     let untouched = operation.untouchedKeys
     var locked = operation.evaluatedKeys
@@ -141,7 +136,11 @@ extension TabletLeader {
     // A hand-over logs this list, and the keys of a probe may be values that no replica here is allowed to store.
     if case .lock(_, let locking) = operation.request.payload, locking.probe != nil { locked = [] }
     transaction.note(locked: locked, written: operation.documents)
-    transaction.add(operation.documents, statement: statement, tellsDeletes: tellsDeletes)
+    if let table = operation.request.table, let storage = operation.storage {
+      evaluation.keep(operation.documents, of: table.id, version: table.version, in: storage)
+    } else {
+      transaction.add(operation.documents, statement: statement, tellsDeletes: tellsDeletes)
+    }
     transaction.changeCount += 1
     operation.documents = []
     spillIfLarge(transaction)

@@ -49,11 +49,11 @@ extension TabletHost {
   /// Locks or writes a few rows for a transaction that runs on this loop.
   /// - Returns: nil, with nothing done, where that would wait or fail. Then `mutate` does it, or says what is wrong.
   package nonisolated func call(
-    _ tablet: TabletID, about table: TableID, for context: TransactionContext, _ work: (HeldTablet) -> MutateAnswer?
+    _ tablet: TabletID, about table: TableID, for context: TransactionContext, _ work: (HeldTablet) -> CallOutcome
   ) -> MutateAnswer? {
     guard let replica = onOwnLoop(with: tablet, { $0.replicas[$1] }), replica.leader != nil else { return nil }
     let span = beginSpan("write", in: tablet, table: table)
-    guard let held = HeldTablet(replica, for: context), let answer = work(held) else { return nil }
+    guard let held = HeldTablet(replica, for: context), case .done(let answer) = work(held) else { return nil }
     span?.end()
     replica.origins.count(context.id.gateway)
     onOwnLoop(with: (replica, context)) { $0.sample(callAt: $1.0, $1.1) }

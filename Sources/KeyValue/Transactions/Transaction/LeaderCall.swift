@@ -110,7 +110,7 @@ struct LeaderCall {
 
   private func lock(
     _ selection: KeySelection, _ locking: RowLocking, keysFrom source: TableRead?, isNewest: Bool,
-    work: (HeldTablet) -> MutateAnswer?
+    work: (HeldTablet) -> CallOutcome
   ) -> MutationResult? {
     if isNewest {
       guard (try? transaction.requireAttachedRows(of: relation, readsNewest: true)) != nil else { return nil }
@@ -129,7 +129,7 @@ struct LeaderCall {
   ///   - searches: whether the rows are those of the snapshot, also at `READ COMMITTED`.
   private func run(
     over selection: KeySelection?, keysFrom source: TableRead?, writes: Bool, searches: Bool, isNewest: Bool = false,
-    work: (HeldTablet) -> MutateAnswer?
+    work: (HeldTablet) -> CallOutcome
   ) -> MutationResult? {
     // Keys of other relations may lie between those of its partitions.
     if case .ranges? = selection, catalog.isPartitioned(relation) { return nil }

@@ -93,12 +93,11 @@ extension TabletLeader {
     var left = Set(locked).subtracting(found)
     if operation.hasFoundKeys {
       // A row that has changed since an index led to it may lie under another key now.
-      let changed = operation.foundAt.map {
-        try? keys(locked, changedSince: $0, besides: operation.transaction, target, store)
-      }
+      let changed = try? Evaluation(of: operation, at: self, reading: store).newer(
+        among: locked, foundBy: operation, target)
       var all = mutation
       all.mutation = .delete(.points(locked), filter: nil)
-      guard let changed = changed ?? [], let present = try? target.findKeys(of: all, reading: reader, at: .max).keys
+      guard let changed, let present = try? target.findKeys(of: all, reading: reader, at: .max).keys
       else { return }
       left = left.intersection(present).subtracting(changed)
     }

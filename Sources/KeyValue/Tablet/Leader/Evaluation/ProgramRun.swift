@@ -9,10 +9,11 @@ import Values
 /// One run of a request's program at a leader. It collects the program's locks and writes, and takes none before `keep`.
 final class ProgramRun: LocalTransaction {
   let catalog: CatalogSnapshot
-  private let leader: TabletLeader
+  private let evaluation: Evaluation
   private let operation: WriteOperation
-  private let store: any Store
   private var writes: [DocumentWrite] = []
+  /// The relation of each of these.
+  private var relations: [TableID] = []
   private var byteCount = 0
   /// Where each key is in `writes`. Made when the program first looks at a key among many.
   private var places: [[UInt8]: Int]?
@@ -25,21 +26,26 @@ final class ProgramRun: LocalTransaction {
   private static let (bytesMax, writesMax, fewWrites) = (1 << 20, 10_000, 16)
 
   /// Nil where intents stand for locks, or a bulk write is on its way: the lock table does not tell then who holds a key.
-  init?(_ operation: WriteOperation, at leader: TabletLeader, reading store: any Store) {
+  init?(_ operation: WriteOperation, _ evaluation: Evaluation) {
+    let leader = evaluation.leader
     guard leader.tablet.ledger.staged.values.allSatisfy({ $0.spill == nil }), operation.transaction?.hasSpilled != true,
       leader.ingesting.isEmpty
     else { return nil }
-    (self.operation, self.leader, self.store, catalog) = (operation, leader, store, leader.environment.catalog.current)
+    self.operation = operation
+    self.evaluation = evaluation
+    catalog = leader.environment.catalog.current
   }
 
-  private var context: TransactionContext? { operation.request.transaction }
+  private var leader: TabletLeader { evaluation.leader }
+  private var store: any Store { evaluation.store }
+  private var context: TransactionContext? { evaluation.context }
 
   func lock(_ keys: [[UInt8]], in relation: TableDescriptor, _ locking: RowLocking, columns: [Int]?) throws(SQLError)
     -> [Row?]
   {
     let target = try target(of: relation.id, version: relation.version)
     try require(KeySelection.points(keys).isWithin(target.bounds))
-    try claim(keys, locking.strength)
+    try claim(keys, locking.strength, isRead: true)
     try requireUnchanged(keys, target)
     let rows = try rows(at: keys, target.codec, columns: columns)
     // A serializable transaction's locks stand for what it has read.
@@ -57,10 +63,7 @@ final class ProgramRun: LocalTransaction {
     let ranges = read.selection.asRanges
     try require(!(operation.documents + writes).contains { ranges.contains($0.documentKey) })
     let unapplied = ranges.flatMap(leader.unapplied.keys)
-    if unapplied.isEmpty {
-      guard let rows = leader.fewRows(of: read, at: .max, in: context) else { throw .needsSteps }
-      return rows
-    }
+    if unapplied.isEmpty { return try declining { () throws(Obstacle) in try evaluation.fewRows(of: read, at: .max) } }
     let target = try target(of: read.table, version: read.schemaVersion)
     try require(operation.transaction?.overlay.isEmpty != false)
     try require(read.selection.isWithin(target.bounds) && !leader.tablet.hasGivenAway(read.selection))
@@ -89,7 +92,7 @@ final class ProgramRun: LocalTransaction {
       throw .needsSteps
     }
     var (documents, keys) = (made.writes, made.writes.map(\.documentKey))
-    try claim(keys, mutation.lockStrength)
+    try claim(keys, mutation.lockStrength, isRead: false)
     if !mutation.isBlind {
       try requireUnchanged(keys, target)
       let taken = try rows(at: keys, target.codec, columns: [])
@@ -104,29 +107,24 @@ final class ProgramRun: LocalTransaction {
     let mayRepeat = written.contains { $0.table.id == mutation.table }
     if !mayRepeat, !documents.isEmpty { written.append(target.codec) }
     if catalog.recordsSteps(of: target.codec.table) { operation.request.recordSteps(of: mutation, in: &documents) }
-    for document in documents { add(document, mayRepeat: mayRepeat) }
+    for document in documents { add(document, of: mutation.table, mayRepeat: mayRepeat) }
     try require(byteCount <= Self.bytesMax && writes.count <= Self.writesMax)
   }
 
   /// Takes the locks, which are free, and adds the writes to those of the request.
   func keep() {
-    let statement = context?.statement
-    for wish in wishes {
-      assert(leader.locks.isFree(wish, for: operation.owner), "a lock was taken during a program")
-      leader.locks.take(free: wish, owner: operation.owner, statement: statement)
-    }
+    for wish in wishes { evaluation.take(free: wish, mayBeRange: false) }
     if operation.onlyHolds {
       // What is left are the keys that only the step has locked.
       operation.evaluatedKeys.removeAll(where: Set(wishes.flatMap(\.keys)).contains)
     }
     operation.lockedByProgram = locked
-    guard let transaction = operation.transaction, let statement else { return operation.documents += writes }
-    for codec in written {
-      transaction.note(
-        writing: codec.table.id, version: codec.table.version, in: codec.table.storage, statement: statement)
-    }
+    guard let transaction = operation.transaction else { return operation.documents += writes }
     transaction.note(locked: locked.filter { place(of: $0) == nil })
-    transaction.add(writes, statement: statement, tellsDeletes: leader.tellsDeletes)
+    for table in written.map(\.table) {
+      let own = written.count == 1 ? writes : zip(writes, relations).compactMap { $1 == table.id ? $0 : nil }
+      evaluation.keep(own, of: table.id, version: table.version, in: table.storage)
+    }
   }
 
   // MARK: Own writes
@@ -137,7 +135,7 @@ final class ProgramRun: LocalTransaction {
     return places?[key]
   }
 
-  private func add(_ document: DocumentWrite, mayRepeat: Bool) {
+  private func add(_ document: DocumentWrite, of relation: TableID, mayRepeat: Bool) {
     byteCount += document.byteCount
     if mayRepeat, let place = place(of: document.documentKey) {
       let earlier = exchange(&writes[place], with: document)
@@ -146,13 +144,14 @@ final class ProgramRun: LocalTransaction {
     }
     places?[document.documentKey] = writes.count
     writes.append(document)
+    if context != nil { relations.append(relation) }
   }
 
   private func rows(at keys: [[UInt8]], _ codec: RowCodec, columns: [Int]?) throws(SQLError) -> [Row?] {
     func reader(over overlay: OverlayView?) -> RowReader {
       RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: overlay)
     }
-    let stored = reader(over: leader.overlay(over: keys, of: operation.transaction))
+    let stored = evaluation.reader(of: keys, codec)
     let isOfStep = codec.table.id == operation.request.table?.id
     return try keys.map { key throws(SQLError) in
       let own =
@@ -168,30 +167,34 @@ final class ProgramRun: LocalTransaction {
 
   private func target(of id: TableID, version: UInt32) throws(SQLError) -> WriteTarget {
     if let last = lastTarget, last.codec.table.id == id, last.codec.table.version == version { return last }
-    guard case .success(let found) = leader.target(of: id, version: version, in: context)
-    else { throw .needsSteps }
+    let found = try declining { () throws(Obstacle) in try evaluation.target(id, version: version) }
     lastTarget = found
     return found
   }
 
   /// The request must be able to have these locks at once. Its answer then waits for the commits of their last holders.
-  private func claim(_ keys: [[UInt8]], _ strength: RowLockStrength) throws(SQLError) {
+  private func claim(_ keys: [[UInt8]], _ strength: RowLockStrength, isRead: Bool) throws(SQLError) {
+    try declining { () throws(Obstacle) in try evaluation.admit(keys, isRead: isRead) }
     let wish = LockTable.Wish(keys: keys, strength: strength)
-    leader.locks.dissolveRanges(meeting: wish)
-    while let held = leader.locks.holders(against: wish, for: operation.owner) {
+    while !evaluation.areFree(wish) {
+      let holders = leader.locks.holders(against: wish, for: operation.owner)?.owners ?? []
       // Only locks for which no operation waits: that one would run in the middle of this program.
-      try require(leader.handOn(from: held.owners.filter { !leader.locks.isAwaited($0) }))
+      try require(leader.handOn(from: holders.filter { !leader.locks.isAwaited($0) }))
     }
-    try require(!leader.tablet.hasGivenAway(.points(keys)))
     operation.answeredAfter = max(operation.answeredAfter, leader.unapplied.lastIndex(of: keys))
   }
 
   /// Above `READ COMMITTED`, the newest versions have to be those of the snapshot.
   private func requireUnchanged(_ keys: [[UInt8]], _ target: WriteTarget) throws(SQLError) {
     guard let context, context.isolation > .readCommitted else { return }
-    guard let snapshot = context.readTime,
-      (try? leader.keys(keys, changedSince: snapshot, besides: operation.transaction, target, store))?.isEmpty == true
-    else { throw .needsSteps }
+    try require(context.readTime != nil)
+    try declining { () throws(Obstacle) in try evaluation.requireUnchanged(keys, target) }
+  }
+
+  /// Whatever is in a program's way, the leader declines its request.
+  @inline(__always)
+  private func declining<Value>(_ step: () throws(Obstacle) -> Value) throws(SQLError) -> Value {
+    do { return try step() } catch { throw .needsSteps }
   }
 
   private func require(_ condition: Bool) throws(SQLError) { if !condition { throw .needsSteps } }

@@ -14,9 +14,9 @@ extension TabletLeader {
 
   /// Comes behind the step, with its locks.
   /// - Returns: false, with nothing changed, where the leader has to decline.
-  func runProgram(of operation: WriteOperation, reading store: any Store) -> Bool {
+  func runProgram(of operation: WriteOperation, _ evaluation: Evaluation) -> Bool {
     guard let program = operation.request.whole?.program else { return true }
-    guard let run = ProgramRun(operation, at: self, reading: store),
+    guard let run = ProgramRun(operation, evaluation),
       let result = try? environment.evaluator.run(program, after: operation.result ?? .none, over: run)
     else { return false }
     probe("a leader runs a program")

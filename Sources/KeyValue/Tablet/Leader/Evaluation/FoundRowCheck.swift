@@ -59,10 +59,10 @@ struct FoundRowCheck {
 
   /// For keys at which a request has found no row.
   /// - Throws: 55P03 where it is a brief `KeyProbe`, and one of them has had a row since the probe's time.
-  func requireUnchangedDuringProbe(_ keys: [[UInt8]], _ target: WriteTarget) throws(MVCCError) {
-    guard operation.probeMilliseconds != nil, let time = operation.request.transaction?.readTime,
-      Rule.probesNoticeMoves.holds,
-      try !leader.keys(keys, changedSince: time, besides: operation.transaction, target, reader.store).isEmpty
+  func requireUnchangedDuringProbe(_ keys: [[UInt8]], _ target: WriteTarget, _ evaluation: Evaluation) throws(MVCCError)
+  {
+    guard operation.probeMilliseconds != nil, Rule.probesNoticeMoves.holds,
+      try !evaluation.newer(among: keys, target).isEmpty
     else { return }
     leader.probe("a key loses its row during a probe")
     throw .statement(SQLError(.lockNotAvailable, "a key of relation \"\(table.name)\" has just changed"))
