@@ -71,6 +71,10 @@ struct TokenTests {
       ("short", "32 bytes or more"), (secret + " ", "has a blank"), (secret + "\n" + secret, "one line"),
       (#"{"keys": ["#, "not a key set"),
       (#"{"keys": [{"kty": "RSA", "n": "AQAB", "e": "AQAB"}]}"#, "no key for signatures"),
+      (
+        #"{"keys": [{"kty": "OKP", "crv": "Ed25519", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo", "key_ops": ["deriveKey"]}]}"#,
+        "no key for signatures"
+      ),
       ("-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----", "no PUBLIC KEY"),
     ])
   func badFiles(text: String, cause: String) throws {

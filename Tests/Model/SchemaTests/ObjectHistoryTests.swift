@@ -45,4 +45,25 @@ struct ObjectHistoryTests {
     #expect(reads(role.id, asOf: 10))
     #expect(reads(.superuser, asOf: 9))
   }
+
+  @Test("opens no earlier rows to a parent's owner where it does not know when the child has joined")
+  func newChild() {
+    let role = TableDescriptor(.role(RoleDescriptor()), id: TableID(20_000), name: "heir")
+    var parent = Make.table([.int4], id: 7)
+    parent.access = ObjectAccess(owner: role.id)
+    var child = Make.table([.int4], id: 8)
+    child.name = "child"
+    child.traits.parents = [parent.id]
+    let joined = HybridTime(microseconds: 10)
+    var revisions = Revisions()
+    revisions.note(.init(version: 1, time: joined), of: child.id, isRemoval: false)
+    revisions.history = ObjectHistory(start: joined)
+    let catalog = CatalogSnapshot(
+      version: 1, tables: ObjectTable([role, parent, child]), tablets: [:], nodes: [:], revisions: revisions)
+    let answers = [9, 10].map { (microseconds: UInt64) in
+      let view = catalog.reading(catalog, asOf: HybridTime(microseconds: microseconds))
+      return Rights(role.id, in: view, database: DatabaseDescriptor.ownName).has(.select, on: parent)
+    }
+    #expect(answers == [false, true])
+  }
 }

@@ -35,6 +35,7 @@ extension ClusterTests {
         BEGIN FOR i IN 1..16 LOOP g := ST_Collect(g, g); END LOOP; END $$
         """,
         "SELECT pg_typeof(to_tsvector(('[' || repeat('[1],', 3000000) || '1]')::json))::text || random()",
+        "SELECT pg_input_is_valid('[' || repeat('[1],', 3000000) || '1]', 'jsonb')",
       ] {
         let error = #expect(throws: PostgresError.self) { try connection.execute(statement, timeout: .seconds(300)) }
         #expect(error?.sqlState == "53200", "\(statement)")
@@ -63,10 +64,14 @@ extension ClusterTests {
       """
       CREATE EXTENSION ltree; SET work_mem = '256MB';
       CREATE TABLE operands AS SELECT array_agg('a' || g) AS a, array_agg('b' || g) AS b, jsonb_agg('a' || g) AS names,
-        jsonb_agg(ARRAY[g, 0]) AS pairs, jsonb_agg(ARRAY[g]) AS singles FROM generate_series(1, 80000) g;
+        jsonb_agg(ARRAY[g, 0]) AS pairs, jsonb_agg(ARRAY[g]) AS singles,
+        string_agg(chr(70000 + 2 * g), '') AS letters FROM generate_series(1, 80000) g;
       """, timeout: .seconds(300))
     try connection.execute("SET statement_timeout = '1s'")
-    for test in ["pairs @> singles", "a && b", "names ?| b", "a::ltree[] ? b::lquery[]"] {
+    for test in [
+      "pairs @> singles", "a && b", "names ?| b", "a::ltree[] ? b::lquery[]",
+      "repeat('a', 500000) ~ ('[' || letters || ']')",
+    ] {
       do throws(PostgresError) {
         try connection.execute("SELECT \(test) FROM operands", timeout: .seconds(40))
       } catch {

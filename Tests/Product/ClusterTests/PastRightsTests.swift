@@ -123,6 +123,17 @@ extension ClusterTests {
       #expect(try answer(to: past, in: try connect()) == "")
     }
 
+    @Test("also for the bounds of tablets that a dump shows, which are always the present ones")
+    func dumpedBounds() throws {
+      try admin.execute(
+        "CREATE TABLE pr.split (k text PRIMARY KEY) SPLIT AT VALUES (('bound')); ALTER TABLE pr.split OWNER TO pr_ann")
+      let query = "SELECT description FROM pg_description WHERE objoid = 'pr.split'::regclass"
+      let past = "SET application_name = pg_dump; BEGIN AS OF SYSTEM TIME \(try moment()); \(query)"
+      #expect(try answer(to: past, in: try connect()).contains("bound"))
+      try admin.execute("ALTER TABLE pr.split OWNER TO pr_group")
+      #expect(try answer(to: past, in: try connect()) == "")
+    }
+
     @Test(
       "on the table that had the name then",
       arguments: [

@@ -41,6 +41,8 @@ extension ClusterTests {
       try reader.execute("BEGIN ISOLATION LEVEL \(mode); SELECT 1")
       try migrator.execute(Self.migration)
       #expect(try reader.execute(Self.definitions).rows == before)
+      let underSetting = "SELECT set_config('search_path', 'public', true), pg_get_viewdef('sc.v'::regclass) ~ '1 AS n'"
+      #expect(try reader.execute(underSetting).rows == [["public", "t"]])
       // Statements are bound to the newest definitions, as in PostgreSQL.
       #expect(try reader.execute("SELECT count(later) FROM sc.t").rows == [["0"]])
       try migrator.execute("CREATE TYPE sc.mood AS ENUM ('calm')")

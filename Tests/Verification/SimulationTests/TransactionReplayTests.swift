@@ -75,6 +75,7 @@ struct TransactionReplayTests {
       "INSERT INTO visits (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET written = clock_timestamp() RETURNING *",
       "INSERT INTO visits (token) SELECT uuidv7() FROM nests RETURNING *",
       "SELECT id, random() FROM nests ORDER BY 2 LIMIT 2", "SELECT max(clock_timestamp()) FROM nests",
+      "SELECT setseed(NULL), random()",
       """
       CREATE FUNCTION listing() RETURNS text LANGUAGE plpgsql AS 'DECLARE c refcursor; BEGIN OPEN c FOR SELECT 1; RETURN c; END';
       SELECT listing()
@@ -90,6 +91,22 @@ struct TransactionReplayTests {
     try client.run("COMMIT")
     #expect(try texts("TABLE visits ORDER BY id", of: other) == shown)
     #expect(replayCount == 1)
+  }
+
+  @Test("shows a statement that restarts no setting that its first attempt has made")
+  func restartedSettings() throws {
+    try client.run(
+      """
+      CREATE FUNCTION is_first() RETURNS int LANGUAGE plpgsql AS $$
+        DECLARE former text := current_setting('my.name', true);
+        BEGIN PERFORM set_config('my.name', 'a', true); RETURN (former IS NULL)::int; END $$
+      """)
+    try client.run("SET default_transaction_isolation = 'repeatable read'")
+    try other.run("BEGIN; SELECT lay(1)")
+    let outcome = try client.start("UPDATE nests SET eggs = is_first() WHERE id = 1 RETURNING eggs")
+    cluster.advance(seconds: 1)
+    try other.run("COMMIT")
+    #expect(try outcome() == "1")
   }
 
   @Test(

@@ -1,6 +1,8 @@
 """Live changes and broadcasts. A later change that does arrive shows that an earlier one never will."""
 
 import json
+import os
+import signal
 import socket
 import time
 from importlib import import_module
@@ -144,6 +146,22 @@ def broadcasts(scene: Scene) -> None:
     same(second.recv(PATIENCE), bytes([4, 13, 3, 0, 0]) + b"realtime:roomraw\x00\xff")
     second.send(bytes([3, 1, 1, 13, 3, 0, 1]) + b'13realtime:roomsay{"a": 1}')
     same(other.next("broadcast"), {"type": "broadcast", "event": "say", "payload": {"a": 1}})
+
+
+def missed_broadcast(scene: Scene) -> None:
+    """A node that has missed a broadcast ends the channels of its topic."""
+    token = scene.token("anon")
+    sender = Subscriber(scene, token, 1).join(broadcast={"ack": True})
+    listener = Subscriber(scene, token, 3, ping_interval=None).join()
+    process = int((scene.directory / "node3/apus.pid").read_text())
+    os.kill(process, signal.SIGSTOP)
+    try:
+        wait_until("node 1 gives the connection up", lambda: scene.metric('apus_peer_connected{peer="3"}') == 0)
+        sender.send("broadcast", {"event": "tick", "payload": 1})
+        sender.next("phx_reply")
+    finally:
+        os.kill(process, signal.SIGCONT)
+    listener.next("phx_error")
 
 
 def close_code(subscriber: Subscriber) -> object:

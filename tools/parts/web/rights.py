@@ -49,6 +49,7 @@ CREATE FUNCTION is_paid() RETURNS bool LANGUAGE sql SECURITY DEFINER RETURN EXIS
 CREATE FUNCTION holds(test text) RETURNS bool LANGUAGE plpgsql
   AS $$DECLARE answer bool; BEGIN EXECUTE 'SELECT ' || test INTO answer; RETURN answer; END$$;
 CREATE ROLE clerk; GRANT clerk TO authenticated; GRANT SELECT ON payroll TO clerk;
+SELECT lo_from_bytea(77, 'a'); GRANT SELECT ON LARGE OBJECT 77 TO authenticated;
 SET ROLE renter;
 CREATE TYPE yard.kind AS ENUM ('oak', 'elm');
 CREATE TABLE yard.trees (id int PRIMARY KEY, kind yard.kind, name varchar);
@@ -68,6 +69,7 @@ BORROWING_POLICIES = (
     "EXISTS (SELECT FROM payroll)",
     "EXISTS (SELECT FROM diaries)",
     "yard.peek()",
+    "holds('length(lo_get(77)) > 0')",
     "holds('EXISTS (SELECT FROM payroll)')",
     "holds($$set_config('role', 'clerk', true) > ''$$) AND holds('EXISTS (SELECT FROM payroll)')",
 )
@@ -94,4 +96,4 @@ def owners(scene: Scene) -> None:
     subscriber = Subscriber(scene, scene.token()).join(trees)
     scene.sql("INSERT INTO yard.trees VALUES (100)")
     same(subscriber.change()[0], "INSERT", "a policy within the rights of both")
-    scene.sql("DROP OWNED BY renter, clerk CASCADE; DROP ROLE renter, clerk")
+    scene.sql("DROP OWNED BY renter, clerk CASCADE; DROP ROLE renter, clerk; SELECT lo_unlink(77)")
