@@ -48,4 +48,18 @@ import Testing
     }
     #expect(narrowedCount > 0)
   }
+
+  /// The limit of steps counts the test of a bracket as one step.
+  @Test("A long bracket takes little more time than a short one")
+  func longBracket() throws {
+    let text = Array(String(repeating: "é", count: 20_000).unicodeScalars)
+    func searchTime(letterCount: UInt32) throws -> Duration {
+      let letters = (0..<letterCount).compactMap { Unicode.Scalar(70_000 + 2 * $0) }
+      let pattern = try Pattern("[" + String(String.UnicodeScalarView(letters)) + "]", options: Pattern.Options())
+      let start = ExtremeCallTests.cpuTime
+      #expect(try !pattern.matches(text))
+      return ExtremeCallTests.cpuTime - start
+    }
+    #expect(try searchTime(letterCount: 4_000) < searchTime(letterCount: 4) * 30)
+  }
 }

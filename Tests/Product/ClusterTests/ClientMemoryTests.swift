@@ -64,14 +64,10 @@ extension ClusterTests {
       """
       CREATE EXTENSION ltree; SET work_mem = '256MB';
       CREATE TABLE operands AS SELECT array_agg('a' || g) AS a, array_agg('b' || g) AS b, jsonb_agg('a' || g) AS names,
-        jsonb_agg(ARRAY[g, 0]) AS pairs, jsonb_agg(ARRAY[g]) AS singles,
-        string_agg(chr(70000 + 2 * g), '') AS letters FROM generate_series(1, 80000) g;
+        jsonb_agg(ARRAY[g, 0]) AS pairs, jsonb_agg(ARRAY[g]) AS singles FROM generate_series(1, 80000) g;
       """, timeout: .seconds(300))
     try connection.execute("SET statement_timeout = '1s'")
-    for test in [
-      "pairs @> singles", "a && b", "names ?| b", "a::ltree[] ? b::lquery[]",
-      "repeat('a', 500000) ~ ('[' || letters || ']')",
-    ] {
+    for test in ["pairs @> singles", "a && b", "names ?| b", "a::ltree[] ? b::lquery[]"] {
       do throws(PostgresError) {
         try connection.execute("SELECT \(test) FROM operands", timeout: .seconds(40))
       } catch {
