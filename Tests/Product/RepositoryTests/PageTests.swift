@@ -30,6 +30,11 @@ struct PageTests {
     }
   }
 
+  /// Comments, such as the marks of the tests, do not count.
+  private static func wordCount(of text: String) -> Int {
+    text.replacing(/(?s)<!--.*?-->/, with: "").split(whereSeparator: \.isWhitespace).count
+  }
+
   private static func followLinks(on page: URL, named name: String) throws {
     for link in try links(on: page) {
       let parts = link.split(separator: "#", maxSplits: 1, omittingEmptySubsequences: false)
@@ -59,6 +64,25 @@ struct PageTests {
     for path in ["README.md"] + others.map(\.path) {
       try Self.followLinks(on: Self.root.appending(path: path), named: path)
     }
+  }
+
+  @Test("the user's pages have at most 60,000 words, without the generated refusals")
+  func manualIsShort() throws {
+    let others = ["Refusals.md", "Architecture.md", "Testing.md"]
+    let pages = RepositoryTests.files(under: "Sources/apus/apus.docc", ending: ".md")
+      .map { Self.root.appending(path: $0.path) }
+      .filter { !others.contains($0.lastPathComponent) }
+    try #require(!pages.isEmpty)
+    let words = try pages.map { Self.wordCount(of: try String(contentsOf: $0, encoding: .utf8)) }.reduce(0, +)
+    #expect(words <= 60_000)
+  }
+
+  @Test("the README has under 1,200 words before its table of pages")
+  func readmeIsShort() throws {
+    let text = try String(contentsOf: Self.root.appending(path: "README.md"), encoding: .utf8)
+    let table = try #require(text.firstRange(of: "\n## The manual\n"))
+    let words = Self.wordCount(of: String(text[..<table.lowerBound]))
+    #expect(words < 1_200)
   }
 
   @Test("the chart of the benchmarks shows the figures of their page")
