@@ -166,6 +166,7 @@ let modules: [Target] = [
   module(
     "Model/CatalogChanges", ["Coding", "Expressions", "Keys", "PlacementRules", "Schema", "Values"], settings: cold),
   module("Model/Operations", ["Batches", "CatalogChanges", "Coding", "Expressions", "Keys", "Schema", "Values"]),
+  module("Model/SessionRegistry", ["Coding", "Histograms", "Keys", "Operations", "Schema", "Values"]),
   module("Model/VectorIndex", ["Batches", "CVectors", "Coding", "Expressions", "Keys", "Schema", "Values"]),
 
   // KeyValue: replicated tablets, the map of them, and transactions across them.
@@ -211,10 +212,12 @@ let modules: [Target] = [
   module(
     "SQL/SessionState",
     [
-      "CatalogChanges", "Coding", "Encodings", "Expressions", "Histograms", "Keys", "Mutants", "Operations", "Schema",
-      "Syntax", "Traces", "Values",
+      "CatalogChanges", "Coding", "Encodings", "Expressions", "Keys", "Mutants", "Operations", "Schema",
+      "SessionRegistry", "Syntax", "Traces", "Values",
     ]),
-  module("SQL/Plan", ["Coding", "Expressions", "Keys", "Operations", "Schema", "SessionState", "Syntax", "Values"]),
+  module(
+    "SQL/Plan",
+    ["Coding", "Expressions", "Keys", "Operations", "Schema", "SessionRegistry", "SessionState", "Syntax", "Values"]),
   module(
     "SQL/Binder",
     [
@@ -228,8 +231,7 @@ let modules: [Target] = [
     "SQL/Executor",
     [
       "Batches", "COpenSSL", "CatalogChanges", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants",
-      "Operations", "PlacementRules", "Plan",
-      "Runtime", "Schema", "SessionState", "Values",
+      "Operations", "PlacementRules", "Plan", "Runtime", "Schema", "SessionRegistry", "SessionState", "Values",
     ], settings: sealed),
   module("SQL/Spatial", ["CMaps", "Coding", "Expressions", "Schema", "Values"], settings: compact),
   module(
@@ -245,15 +247,15 @@ let modules: [Target] = [
   module(
     "SQL/SystemCatalog",
     [
-      "Binder", "Encodings", "Expressions", "Histograms", "Keys", "Operations", "PlacementRules", "Plan", "Schema",
-      "SessionState", "Syntax", "Values", "VectorIndex",
+      "Binder", "CatalogChanges", "Encodings", "Expressions", "Histograms", "Keys", "Operations", "PlacementRules",
+      "Plan", "Schema", "SessionRegistry", "SessionState", "Syntax", "Values", "VectorIndex",
     ], settings: cold),
   module(
     "SQL/Definitions",
     [
       "Batches", "Binder", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC",
-      "Mutants", "Operations", "Passwords", "PlacementRules", "Plan", "Runtime", "Schema", "SessionState", "Syntax",
-      "SystemCatalog", "Values", "VectorIndex",
+      "Mutants", "Operations", "Passwords", "PlacementRules", "Plan", "Runtime", "Schema", "SessionRegistry",
+      "SessionState", "Syntax", "SystemCatalog", "Values", "VectorIndex",
     ], settings: cold),
   module("SQL/Routing", ["Plan", "Schema"]),
   module(
@@ -261,7 +263,7 @@ let modules: [Target] = [
     [
       "Binder", "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "KeyValueLayer",
       "Keys", "MVCC", "Mutants", "Operations", "Optimizer", "Plan", "Routing", "Runtime", "Scheduling", "Schema",
-      "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
+      "SessionRegistry", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
     ]),
 
   // Cluster: a node without its fronts, backups, and streams of changes.
@@ -280,9 +282,8 @@ let modules: [Target] = [
     "Cluster/Backups",
     [
       "BackupFiles", "Catalog", "CatalogChanges", "Coding", "Keys", "MVCC", "Node", "Operations", "PlacementRules",
-      "Runtime", "Scheduling", "Schema", "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values",
-      "WriteAheadLog",
-      logging,
+      "Runtime", "Scheduling", "Schema", "SessionRegistry", "Storage", "Tablet", "Transactions", "Transport", "Values",
+      "WriteAheadLog", logging,
     ], settings: compact),
   module(
     "Cluster/Standby",
@@ -296,27 +297,36 @@ let modules: [Target] = [
     "Cluster/Changes",
     [
       "Binder", "Catalog", "CatalogChanges", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node",
-      "Operations",
-      "PlacementRules", "Plan", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet", "Transactions",
-      "Values", logging,
+      "Operations", "PlacementRules", "Plan", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState",
+      "SystemCatalog", "Tablet", "Transactions", "Values", logging,
     ], settings: compact),
   module(
-    "Cluster/Upkeep", ["Keys", "Node", "Runtime", "SQL", "Schema", "SessionState", "Tablet", "Transactions", "Values"],
+    "Cluster/Upkeep",
+    [
+      "Keys", "Node", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState", "Tablet", "Transactions", "Values",
+    ],
     settings: cold),
   module(
-    "Cluster/Cron", ["Keys", "Node", "Runtime", "SQL", "Schema", "SessionState", "Transactions", "Upkeep", "Values"],
+    "Cluster/Cron",
+    [
+      "CatalogChanges", "Keys", "Node", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState", "Transactions",
+      "Upkeep", "Values",
+    ],
     settings: cold),
   module(
     "Cluster/RowExpiry",
-    ["Keys", "Node", "Runtime", "SQL", "Scheduling", "Schema", "SessionState", "Transactions", "Upkeep", "Values"],
+    [
+      "Keys", "Node", "Runtime", "SQL", "Scheduling", "Schema", "SessionRegistry", "SessionState", "Transactions",
+      "Upkeep", "Values",
+    ],
     settings: cold),
 
   // Fronts: the PostgreSQL and Redis protocols with their clients, and the API over HTTP.
   module(
     "Fronts/PostgresWire",
     [
-      "Encodings", "Mutants", "Operations", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionState",
-      "Tokens", "Values", nio, nioPosix, logging,
+      "Encodings", "Mutants", "Operations", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionRegistry",
+      "SessionState", "Tokens", "Values", nio, nioPosix, logging,
     ]),
   module(
     "Fronts/RestQueries", ["Binder", "Expressions", "Keys", "Schema", "SessionState", "SystemCatalog", "Values"],
@@ -324,17 +334,17 @@ let modules: [Target] = [
   module(
     "Fronts/WebAPI",
     [
-      "Binder", "Changes", "Executor", "Expressions", "Keys", "Node", "Operations", "PostgresWire", "RestQueries",
-      "Runtime", "SQL", "Schema", "Security", "SessionState", "Tokens", "Transactions", "Values", nio,
-      nioHTTP, nioWebSocket, deque,
+      "Binder", "CatalogChanges", "Changes", "Executor", "Expressions", "Keys", "Node", "Operations", "PostgresWire",
+      "RestQueries", "Runtime", "SQL", "Schema", "Security", "SessionRegistry", "SessionState", "Tokens",
+      "Transactions", "Values", nio, nioHTTP, nioWebSocket, deque,
     ], settings: compact),
   module("Fronts/RedisFiles", settings: compact),
   module(
     "Fronts/RedisWire",
     [
       "CFloatText", "CLua", "COpenSSL", "CXXHash", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node",
-      "Operations", "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "SessionState", "Tablet",
-      "Traces", "Transactions", "Transport", "Values", nio, nioPosix, deque, heap,
+      "Operations", "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "SessionRegistry",
+      "Tablet", "Traces", "Transactions", "Transport", "Values", nio, nioPosix, deque, heap,
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module(
@@ -344,8 +354,8 @@ let modules: [Target] = [
   module(
     "Fronts/Subscriptions",
     [
-      "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema", "SessionState",
-      "Tablet", "Transactions", "Values", logging,
+      "CatalogChanges", "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema",
+      "SessionRegistry", "SessionState", "Tablet", "Transactions", "Values", logging,
     ], settings: compact),
 
   // Process: settings, sockets and HTTP pages around a node.
@@ -357,14 +367,11 @@ let modules: [Target] = [
   module(
     "Process/Server",
     [
-      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Coding", "Console", "Cron", "RowExpiry",
-      "Upkeep", "Encryption", "Executor",
-      "Histograms", "Keys", "Mutants", "Node", "Operations", "Passwords", "PlacementRules", "PostgresWire", "RedisWire",
-      "Runtime", "SQL", "Scheduling", "Schema", "Security", "SessionState", "Standby", "Storage", "Subscriptions",
-      "Tablet", "Tokens",
-      "TraceExport", "Traces", "Transactions", "Transport", "Values", "WebAPI", "WriteAheadLog", nio, nioPosix, nioHTTP,
-      logging,
-      yams,
+      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Coding", "Console", "Cron", "Encryption",
+      "Executor", "Histograms", "Keys", "Mutants", "Node", "Operations", "Passwords", "PlacementRules", "PostgresWire",
+      "RedisWire", "RowExpiry", "Runtime", "SQL", "Scheduling", "Schema", "Security", "SessionRegistry", "SessionState",
+      "Standby", "Storage", "Subscriptions", "Tablet", "Tokens", "TraceExport", "Traces", "Transactions", "Transport",
+      "Upkeep", "Values", "WebAPI", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
     ], settings: cold),
   module(
     "Process/Operator",
@@ -390,10 +397,10 @@ let modules: [Target] = [
   .executableTarget(
     name: "apus",
     dependencies: [
-      "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations", "Operator",
-      "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell", "Schema", "Security", "Server",
-      "Simulation", "Spatial", "Standby", "Subscriptions", "Tokens", "UserScripts", "Values",
-      "CCommit", logging, argumentParser,
+      "BackupFiles", "Backups", "CCommit", "CatalogChanges", "Encryption", "Functions", "LiveWorkloads", "Mutants",
+      "Node", "Operations", "Operator", "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell",
+      "Schema", "Security", "Server", "SessionState", "Simulation", "Spatial", "Standby", "Subscriptions", "Tokens",
+      "UserScripts", "Values", logging, argumentParser,
     ],
     swiftSettings: cold,
     linkerSettings: [allocator, hugePages] + staticRuntime),
@@ -452,26 +459,31 @@ let suites: [Target] = [
     "SQL/SQLTests",
     [
       "Binder", "Catalog", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "Operations",
-      "Optimizer", "Passwords", "Plan", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "TestSupport",
-      "Transactions", "Values",
+      "Optimizer", "Passwords", "Plan", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState", "Syntax",
+      "TestSupport", "Transactions", "Values",
     ], exclude: ["Rules", "Scripts"]),
   suite(
     "Fronts/PostgresWireTests",
-    ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),
+    [
+      "Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionRegistry", "SessionState", "Values", nio,
+      nioPosix,
+    ]),
   suite("Fronts/RestQueriesTests", ["Keys", "RestQueries", "Schema", "SessionState", "TestSupport", "Values"]),
   suite("Fronts/RedisFilesTests", ["RedisFiles", "TestSupport"], exclude: ["Samples"]),
   suite("Fronts/RedisWireTests", ["CLua", "RedisWire", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Fronts/SubscriptionsTests", ["Keys", "Schema", "Subscriptions", "TestSupport", "Values"]),
-  suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server", "SessionState"]),
+  suite(
+    "Process/ServerTests",
+    ["Histograms", "Keys", "PlacementRules", "Runtime", "Server", "SessionRegistry", "SessionState"]),
   suite("Process/OperatorTests", ["Operator", "Passwords", "PlacementRules", "TestSupport"]),
   suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(
     "Verification/SimulationTests",
     [
       "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
-      "RedisWire", "Runtime", "Scheduling", "Schema", "Simulation", "Tablet", "TestSupport", "Traces", "Transport",
-      "Values", logging,
+      "RedisWire", "Runtime", "Scheduling", "Schema", "SessionRegistry", "SessionState", "Simulation", "Tablet",
+      "TestSupport", "Traces", "Transport", "Values", logging,
     ]),
   suite("Verification/UserScriptsTests", ["Simulation", "UserScripts"]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
@@ -486,10 +498,8 @@ let suites: [Target] = [
     [
       "BackupFiles", "Backups", "Batches", "Catalog", "CatalogChanges", "Coding", "Definitions", "Encryption",
       "Executor", "Expressions", "Histograms", "Keys", "MVCC", "Node", "Operations", "Plan", "Raft", "RedisFiles",
-      "RedisWire",
-      "Runtime", "SQL",
-      "Schema", "Server", "SessionState", "Storage", "Tablet", "Traces", "Transactions", "Transport", "Values",
-      "VectorIndex", "WriteAheadLog", nio,
+      "RedisWire", "Runtime", "SQL", "Schema", "Server", "SessionRegistry", "SessionState", "Storage", "Tablet",
+      "Traces", "Transactions", "Transport", "Values", "VectorIndex", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),
   suite("Product/RepositoryTests"),
 ]

@@ -1,8 +1,8 @@
 import ArgumentParser
+import CatalogChanges
 import Foundation
 import PostgresClient
 import Server
-import SessionState
 
 /// `apus placement`: where the data of a cluster is, and where it is to be.
 struct PlacementCommand: ParsableCommand {

@@ -1,6 +1,5 @@
 import Keys
 import Schema
-import SessionState
 
 /// The keys that a backup reads, by the tablespace that decides where they may go.
 package struct BackedUpKeys: Sendable {

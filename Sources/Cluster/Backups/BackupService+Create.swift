@@ -7,7 +7,6 @@ import MVCC
 import Node
 import Scheduling
 import Schema
-import SessionState
 import Transactions
 import Values
 

@@ -1,8 +1,8 @@
 import BackupFiles
+import CatalogChanges
 import Keys
 import PlacementRules
 import Schema
-import SessionState
 import Transactions
 import Values
 

@@ -4,9 +4,10 @@ import CatalogChanges
 import Keys
 import Logging
 import Node
+import Operations
 import Runtime
 import Schema
-import SessionState
+import SessionRegistry
 import Synchronization
 import Tablet
 import Transactions

@@ -1,7 +1,7 @@
 import Catalog
+import CatalogChanges
 import Keys
 import Schema
-import SessionState
 
 /// The objects of the catalog that a branch has to read: those of its origin, the shared ones, and all that have changed since its time.
 /// So other databases cost it one look at each of their objects in memory.

@@ -1,9 +1,9 @@
 import Catalog
+import CatalogChanges
 import Keys
 import MVCC
 import Node
 import Schema
-import SessionState
 import Transactions
 import Values
 

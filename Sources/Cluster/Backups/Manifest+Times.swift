@@ -1,9 +1,9 @@
 import BackupFiles
 import Catalog
+import CatalogChanges
 import Keys
 import MVCC
 import Schema
-import SessionState
 
 extension Manifest {
   /// The earliest time that it restores, with all later ones up to its own; nil where it restores only its own time.

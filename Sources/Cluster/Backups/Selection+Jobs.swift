@@ -1,7 +1,6 @@
 import CatalogChanges
 import Keys
 import Schema
-import SessionState
 import Values
 
 extension Selection {

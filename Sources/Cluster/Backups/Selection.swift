@@ -2,7 +2,6 @@ import CatalogChanges
 import Coding
 import Keys
 import Schema
-import SessionState
 import Synchronization
 import Values
 

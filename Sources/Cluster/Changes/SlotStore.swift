@@ -1,11 +1,13 @@
 import Binder
 import Catalog
+import CatalogChanges
 import Keys
 import Node
 import Operations
 import Runtime
 import SQL
 import Schema
+import SessionRegistry
 import SessionState
 import Transactions
 import Values

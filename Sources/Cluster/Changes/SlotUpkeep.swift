@@ -4,7 +4,7 @@ import Logging
 import Node
 import Runtime
 import Schema
-import SessionState
+import SessionRegistry
 import Synchronization
 import Tablet
 import Transactions

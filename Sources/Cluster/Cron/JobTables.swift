@@ -1,5 +1,7 @@
+import CatalogChanges
 import SQL
 import Schema
+import SessionRegistry
 import SessionState
 import Upkeep
 import Values

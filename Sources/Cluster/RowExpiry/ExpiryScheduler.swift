@@ -2,6 +2,7 @@ import Keys
 import Node
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Upkeep
 import Values

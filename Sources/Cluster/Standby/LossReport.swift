@@ -1,4 +1,5 @@
 import Backups
+import CatalogChanges
 import Keys
 import MVCC
 import Schema

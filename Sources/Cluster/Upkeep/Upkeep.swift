@@ -3,6 +3,7 @@ import Node
 import Runtime
 import SQL
 import Schema
+import SessionRegistry
 import SessionState
 import Synchronization
 import Tablet

@@ -2,6 +2,7 @@ import Encodings
 import NIOCore
 import Operations
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

@@ -2,6 +2,7 @@ import Passwords
 import Runtime
 import SQL
 import Security
+import SessionRegistry
 import SessionState
 import Tokens
 import Values

@@ -6,7 +6,7 @@ import Operations
 import Runtime
 import Schema
 import Security
-import SessionState
+import SessionRegistry
 import Synchronization
 import Traces
 

@@ -5,6 +5,7 @@ import PostgresWire
 import Runtime
 import SQL
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

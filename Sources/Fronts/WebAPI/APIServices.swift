@@ -1,3 +1,4 @@
+import CatalogChanges
 import Executor
 import Keys
 import Node

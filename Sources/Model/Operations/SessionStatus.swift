@@ -159,3 +159,8 @@ extension ReplicationSlot {
   /// The owner among the sessions of the cluster.
   package func session(among sessions: [SessionStatus]) -> SessionStatus? { sessions.first { Owner($0) == owner } }
 }
+
+extension CatalogSnapshot {
+  /// The role that a session has logged in as. If that was dropped or renamed, others need the rights over a superuser's session.
+  package func role(of session: SessionStatus) -> RoleID { roleObject(named: session.user)?.id ?? .superuser }
+}

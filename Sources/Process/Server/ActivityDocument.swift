@@ -1,6 +1,7 @@
 import Histograms
 import Keys
 import Schema
+import SessionRegistry
 import SessionState
 
 /// `/activity`: the last hour of the whole cluster, and its costliest statements.

@@ -1,6 +1,6 @@
 import Keys
 import Runtime
-import SessionState
+import Schema
 
 /// The version of this program. `version()` in SQL, `apus --version` and the metrics show the same.
 package enum ApusVersion {

@@ -5,6 +5,7 @@ import Keys
 import Node
 import PostgresWire
 import RedisWire
+import SessionRegistry
 import SessionState
 import Standby
 import Tablet

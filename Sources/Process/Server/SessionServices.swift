@@ -4,6 +4,7 @@ import Node
 import Operations
 import PostgresWire
 import Schema
+import SessionRegistry
 import SessionState
 import Tablet
 import Transactions

@@ -3,6 +3,7 @@ import Executor
 import Keys
 import Node
 import Runtime
+import SessionRegistry
 import SessionState
 import Tablet
 import Transactions

@@ -8,6 +8,7 @@ import PostgresWire
 import RedisWire
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Standby
 import Tablet

@@ -5,6 +5,7 @@ import Keys
 import Operations
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

@@ -1,3 +1,4 @@
+import CatalogChanges
 import Coding
 import Executor
 import Keys
@@ -5,6 +6,7 @@ import MVCC
 import Operations
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

@@ -3,7 +3,7 @@ import Keys
 import Operations
 import Runtime
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// Asks the catalog to split tablets, and waits until it has.

@@ -3,7 +3,7 @@ import Keys
 import Operations
 import Plan
 import Schema
-import SessionState
+import SessionRegistry
 import Synchronization
 import Values
 

@@ -3,7 +3,7 @@ import Keys
 import Operations
 import Plan
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// Finds the first rows of a query by the distance of spatial values, through an index of their extents. The result is exact.

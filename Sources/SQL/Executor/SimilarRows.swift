@@ -2,7 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// Finds the first rows of a query by the distance of texts, through an index of trigrams. The result is exact.

@@ -1,6 +1,7 @@
 import Expressions
 import Operations
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

@@ -1,3 +1,4 @@
+import SessionRegistry
 import Values
 
 /// How a command names itself when it is done.
@@ -28,6 +29,17 @@ package enum CommandTag {
     case .call: "CALL"
     case .explain: "EXPLAIN"
     case .fetch: "FETCH \(count)"
+    }
+  }
+}
+
+extension RowChanges {
+  package mutating func add(_ count: Int, by tag: CommandTag) {
+    switch tag {
+    case .insert: inserted += count
+    case .update: updated += count
+    case .delete: deleted += count
+    case .select, .merge, .show, .explain, .fetch, .call: break
     }
   }
 }

@@ -1,3 +1,5 @@
+import Schema
+
 /// PostgreSQL's settings that have no counterpart in Apus. Scripts, dumps and drivers set them.
 enum PostgresSettings {
   static let definitions = tuning + semantics + ofServer + ofSocket
@@ -8,7 +10,7 @@ enum PostgresSettings {
       ("tcp_keepalives_interval", .seconds, "Time between TCP keepalive retransmits."),
       ("tcp_keepalives_count", nil, "Maximum number of TCP keepalive retransmits."),
       ("tcp_user_timeout", .milliseconds, "TCP user timeout."),
-    ] as [(String, SettingDefinition.Unit?, String)]).map { name, unit, summary in
+    ] as [(String, SettingUnit?, String)]).map { name, unit, summary in
       SettingDefinition(
         name: name, kind: .integer(0...Int(Int32.max), unit: unit), initial: "0",
         category: "Connections and Authentication / Connection Settings", summary: summary)
@@ -29,7 +31,7 @@ enum PostgresSettings {
               ? "Tunes PostgreSQL, and has no effect in Apus." : "Enables the optimizer's use of this kind of plan."))
       }
     }
-    func add(_ bounds: ClosedRange<Int>, _ unit: SettingDefinition.Unit?, _ settings: String) {
+    func add(_ bounds: ClosedRange<Int>, _ unit: SettingUnit?, _ settings: String) {
       add(.integer(bounds, unit: unit), settings)
     }
     func add(choices: String, _ settings: String) {

@@ -1,5 +1,4 @@
 import Keys
-import Operations
 import Schema
 import Values
 
@@ -84,9 +83,4 @@ extension Rights {
   package func allowsReading(column: String, ofSystemRelation name: String) -> Bool {
     name != "pg_subscription" || column != "subconninfo" || isSuperuser
   }
-}
-
-extension CatalogSnapshot {
-  /// The role that a session has logged in as. If that was dropped or renamed, others need the rights over a superuser's session.
-  package func role(of session: SessionStatus) -> RoleID { roleObject(named: session.user)?.id ?? .superuser }
 }

@@ -6,22 +6,10 @@ package struct SettingDefinition: Sendable {
   package enum Kind: Sendable {
     case boolean
     /// Bounds, and the unit in which a bare number counts.
-    case integer(ClosedRange<Int>, unit: Unit?)
+    case integer(ClosedRange<Int>, unit: SettingUnit?)
     case real(ClosedRange<Double>)
     case choice([String])
     case string
-  }
-  package enum Unit: String, Sendable {
-    case milliseconds = "ms", seconds = "s", bytes = "B", kilobytes = "kB", blocks = "8kB"
-
-    /// The units in which a value may be written, the greatest first, each as a multiple of this one.
-    var multiples: [(name: String, factor: Double)] {
-      let times = [("d", 86_400e6), ("h", 3_600e6), ("min", 60e6), ("s", 1e6), ("ms", 1e3), ("us", 1)]
-      let sizes = [("TB", 0x1p40), ("GB", 0x1p30), ("MB", 0x1p20), ("kB", 0x1p10), ("B", 1)]
-      let all = self == .milliseconds || self == .seconds ? times : sizes
-      let own = all.first { $0.0 == rawValue }?.1 ?? 8192
-      return all.map { ($0.0, $0.1 / own) }
-    }
   }
 
   package var name: String

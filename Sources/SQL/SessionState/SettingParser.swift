@@ -1,6 +1,7 @@
 import Encodings
 import Expressions
 import Mutants
+import Schema
 import Traces
 import Values
 
@@ -107,34 +108,22 @@ package struct SettingParser {
   }
 
   private static func boolean(_ name: String, _ text: String) throws(SQLError) -> String {
-    let word = text.lowercased()
-    if word == "on" || word == "1" || (!word.isEmpty && ("true".hasPrefix(word) || "yes".hasPrefix(word))) {
-      return "on"
+    guard let isOn = SettingText.boolean(text) else {
+      throw SQLError(.invalidParameterValue, "parameter \"\(name)\" requires a Boolean value")
     }
-    if word == "0" || word == "off" || word == "of"
-      || (!word.isEmpty && ("false".hasPrefix(word) || "no".hasPrefix(word)))
-    {
-      return "off"
-    }
-    throw SQLError(.invalidParameterValue, "parameter \"\(name)\" requires a Boolean value")
+    return isOn ? "on" : "off"
   }
 
   private static func integer(
-    _ name: String, _ text: String, _ bounds: ClosedRange<Int>, _ unit: SettingDefinition.Unit?
+    _ name: String, _ text: String, _ bounds: ClosedRange<Int>, _ unit: SettingUnit?
   ) throws(SQLError) -> String {
-    let digits = text.prefix { $0.isNumber || $0 == "-" || $0 == "+" || $0 == "." }
-    let suffix = text.dropFirst(digits.count).description.trimmingBlanks
-    let multiples = unit?.multiples ?? []
-    guard let number = Double(digits),
-      let factor = suffix.isEmpty ? 1 : multiples.first(where: { $0.name == suffix })?.factor
-    else {
-      let names = multiples.reversed().map { "\"\($0.name)\"" }
+    guard let scaled = SettingText.number(text, in: unit) else {
+      let names = (unit?.multiples ?? []).reversed().map { "\"\($0.name)\"" }
       let hint = names.last.map {
         "Valid units for this parameter are \(names.dropLast().joined(separator: ", ")), and \($0)."
       }
       throw invalid(name, text, hint: hint)
     }
-    let scaled = (number * factor).rounded()
     guard scaled.magnitude < 1e15, bounds.contains(Int(scaled)) else {
       let shown = unit.map { " \($0.rawValue)" } ?? ""
       throw SQLError(
@@ -146,7 +135,7 @@ package struct SettingParser {
   }
 
   /// As SHOW writes a number with a unit: in the greatest that divides it.
-  static func shown(_ value: Int, _ unit: SettingDefinition.Unit?) -> String {
+  static func shown(_ value: Int, _ unit: SettingUnit?) -> String {
     guard let unit, value > 0 else { return String(value) }
     for (name, factor) in unit.multiples where Double(value).truncatingRemainder(dividingBy: factor) == 0 {
       return "\(Int(Double(value) / factor))\(name)"
@@ -155,7 +144,7 @@ package struct SettingParser {
   }
 
   /// The number behind a value that `shown` wrote.
-  package static func base(_ text: String, _ unit: SettingDefinition.Unit) -> Int {
+  package static func base(_ text: String, _ unit: SettingUnit) -> Int {
     if let number = text.isEmpty ? 0 : Int(text) { return number }
     for (name, factor) in unit.multiples where text.hasSuffix(name) {
       if let number = Double(text.dropLast(name.count)) { return Int(number * factor) }
@@ -181,16 +170,5 @@ package struct SettingParser {
   private static func timeZone(secondsEast: Double) -> TimeZoneRule? {
     guard secondsEast.magnitude < 168 * 3600 || !Rule.checksZoneOffsets.holds else { return nil }
     return TimeZoneRule(secondsEast: Int(secondsEast))
-  }
-}
-
-extension String {
-  /// Without blanks and single quotes around it (some clients quote startup values).
-  var trimmingBlanks: String {
-    var text = Substring(self)
-    while let first = text.first, first.isWhitespace { text.removeFirst() }
-    while let last = text.last, last.isWhitespace { text.removeLast() }
-    if text.count >= 2, text.first == "'", text.last == "'" { text = text.dropFirst().dropLast() }
-    return String(text)
   }
 }

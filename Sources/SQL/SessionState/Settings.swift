@@ -606,7 +606,7 @@ package struct Settings: Sendable {
 
 extension Settings {
   /// The value of an integer setting, in its own unit.
-  package func integer(_ name: String, in unit: SettingDefinition.Unit?) -> Int {
+  package func integer(_ name: String, in unit: SettingUnit?) -> Int {
     let text = values[name] ?? ""
     return unit.map { SettingParser.base(text, $0) } ?? Int(text) ?? 0
   }

@@ -1,4 +1,5 @@
 import Keys
+import Schema
 import Values
 
 /// The times that `AS OF SYSTEM TIME` takes, as in CockroachDB: an interval into the past (`-10s`), a timestamp, or a

@@ -1,7 +1,7 @@
 import Keys
 import Plan
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// PostgreSQL's cumulative statistics (manual, 28.2). Each node shows what it has counted since its start. What is not counted is

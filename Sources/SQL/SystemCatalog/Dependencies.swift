@@ -1,4 +1,5 @@
 import Binder
+import CatalogChanges
 import Expressions
 import Keys
 import Plan

@@ -3,6 +3,7 @@ import Histograms
 import Keys
 import Plan
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

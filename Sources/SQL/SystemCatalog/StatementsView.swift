@@ -1,6 +1,7 @@
 import Keys
 import Plan
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

@@ -1,6 +1,7 @@
 import PostgresWire
 import Runtime
 import SQL
+import SessionRegistry
 import SessionState
 import Synchronization
 import Values

@@ -1,4 +1,5 @@
 import Server
+import SessionRegistry
 import SessionState
 import Testing
 

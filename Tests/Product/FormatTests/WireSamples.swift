@@ -13,6 +13,7 @@ import Operations
 import Raft
 import Schema
 import Server
+import SessionRegistry
 import SessionState
 import Tablet
 import Testing

@@ -63,6 +63,28 @@ struct RepositoryTests {
     #expect(files.filter { $0.has("import Expressions") }.map(\.path) == [])
   }
 
+  /// The modules of `Package.swift` that a module's files import.
+  private static func imports(of module: String, among modules: [String]) -> [String] {
+    let files = files(under: "Sources/\(module)")
+    return modules.filter { other in files.contains { $0.has("import \(name(of: other))\n") } }
+  }
+
+  @Test(
+    "the key-value database needs no module of SQL", arguments: ["Cluster/Node", "Cluster/Backups", "Fronts/RedisWire"])
+  func sqlIsOnTop(module: String) throws {
+    let modules = try Self.modules()
+    try #require(modules.contains(module))
+    var needed: Set = [module]
+    // Imports go down only, so one pass from the top finds them all.
+    for user in modules.reversed() where needed.contains(user) {
+      for imported in Self.imports(of: user, among: modules) {
+        #expect(!imported.hasPrefix("SQL/"), "\(user) imports \(imported)")
+        needed.insert(imported)
+      }
+    }
+    #expect(needed.contains("KeyValue/Raft"))
+  }
+
   @Test("the modules of a group stand together, so the groups are layers too")
   func groups() throws {
     let groups = try Self.modules().map { $0.prefix { $0 != "/" } }

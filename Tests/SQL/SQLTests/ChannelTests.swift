@@ -1,5 +1,5 @@
 import Schema
-import SessionState
+import SessionRegistry
 import Synchronization
 import Testing
 

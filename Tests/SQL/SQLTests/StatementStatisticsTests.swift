@@ -1,4 +1,5 @@
 import Schema
+import SessionRegistry
 import SessionState
 import Testing
 

@@ -1,6 +1,6 @@
 import SQL
 import Schema
-import SessionState
+import SessionRegistry
 import Synchronization
 import Testing
 import Values

@@ -1,7 +1,7 @@
 import Node
 import Operations
 import SQL
-import SessionState
+import SessionRegistry
 import Simulation
 import Testing
 import Values

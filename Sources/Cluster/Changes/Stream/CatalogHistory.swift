@@ -1,9 +1,9 @@
 import Catalog
+import CatalogChanges
 import Coding
 import Keys
 import MVCC
 import Schema
-import SessionState
 import Values
 
 /// The definitions of one database as of a time, and their changes since.

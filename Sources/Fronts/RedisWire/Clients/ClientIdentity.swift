@@ -1,7 +1,7 @@
 import Operations
 import Schema
 import Security
-import SessionState
+import SessionRegistry
 
 /// Which role a client is, what it is called, and which database and protocol it has chosen.
 final class ClientIdentity {

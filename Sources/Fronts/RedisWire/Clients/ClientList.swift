@@ -1,7 +1,7 @@
 import Operations
 import Runtime
 import Schema
-import SessionState
+import SessionRegistry
 import Synchronization
 
 /// The clients of one node: their admission, and what `CLIENT LIST` shows.

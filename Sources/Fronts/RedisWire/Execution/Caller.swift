@@ -2,7 +2,7 @@ import Keys
 import Operations
 import Runtime
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// Whose requests run: a role, with the limits that its SQL sessions begin with. Times are milliseconds, and 0 is no limit.
@@ -27,16 +27,17 @@ struct Caller: Sendable {
     self.role = role
     let ofDatabase = catalog.databaseObject(named: DatabaseDescriptor.ownName).database?.settings ?? []
     let ofRole = catalog.roleObject(role)?.role?.settings ?? []
-    var settings = Settings.usual
-    for stored in ofDatabase.filter({ $0.role == .everyone }) + ofRole + ofDatabase.filter({ $0.role == role }) {
-      try? settings.start(stored.name, stored.value)
+    let stored = ofDatabase.filter { $0.role == .everyone } + ofRole + ofDatabase.filter { $0.role == role }
+    func text(_ name: String) -> String { stored.last { $0.name.lowercased() == name }?.value.trimmingBlanks ?? "" }
+    func milliseconds(_ name: String) -> UInt64 {
+      SettingText.number(text(name), in: .milliseconds).flatMap { UInt64(exactly: $0) } ?? 0
     }
-    isReadOnly = settings.isReadOnly
-    let timeouts = [settings.statementTimeoutMilliseconds, settings.transactionTimeoutMilliseconds]
-    requestTimeout = UInt64(timeouts.filter { $0 > 0 }.min() ?? 0)
-    idleTimeout = UInt64(settings.idleSessionTimeoutMilliseconds)
-    idleInMultiTimeout = UInt64(settings.idleInTransactionTimeoutMilliseconds)
-    if settings.lockTimeoutMilliseconds > 0 { lockTimeout = UInt64(settings.lockTimeoutMilliseconds) }
+    isReadOnly = SettingText.boolean(text("default_transaction_read_only")) ?? false
+    requestTimeout = ["statement_timeout", "transaction_timeout"].map(milliseconds).filter { $0 > 0 }.min() ?? 0
+    idleTimeout = milliseconds("idle_session_timeout")
+    idleInMultiTimeout = milliseconds("idle_in_transaction_session_timeout")
+    let lockWait = milliseconds("lock_timeout")
+    if lockWait > 0 { lockTimeout = lockWait }
   }
 
   var options: TransactionOptions { TransactionOptions(lockTimeoutMilliseconds: lockTimeout, processID: processID) }

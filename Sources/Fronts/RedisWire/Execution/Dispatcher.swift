@@ -3,7 +3,6 @@ import Operations
 import Runtime
 import Scheduling
 import Schema
-import SessionState
 import Traces
 import Values
 

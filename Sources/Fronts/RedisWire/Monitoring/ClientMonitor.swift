@@ -1,6 +1,6 @@
 import Runtime
 import Schema
-import SessionState
+import SessionRegistry
 import Traces
 
 /// Shows a client that has logged in among the node's sessions, statements and traces. They get no keys and no values.
@@ -23,14 +23,15 @@ final class ClientMonitor {
     address = socket.address
     self.server = server
     meter = server.meter(of: socket.loop)
-    let facts = SessionFacts(
-      of: .client(user), role: role, database: DatabaseDescriptor.ownName, processID: caller.processID ?? 0)
-    activity = SessionActivity(facts: facts, startMicroseconds: server.services.runtime.clock.wallMicroseconds())
+    // The text of a command has only its name, so it holds no secret.
+    activity = SessionActivity(
+      user: user, database: DatabaseDescriptor.ownName, processID: caller.processID ?? 0,
+      startMicroseconds: server.services.runtime.clock.wallMicroseconds(), redact: { $0 })
     var client = SessionClient(address: address.host) { _ in socket.loop.execute { socket.abort() } }
     client.port = UInt16(exactly: address.port)
     client.tls = socket.tlsFacts.map { ($0.version, $0.cipher) }
     server.settings.sessions.add(activity) { caller.running?.cancel($0) }
-    server.settings.sessions.attach(client, to: facts.processID)
+    server.settings.sessions.attach(client, to: activity.processID)
   }
 
   func leave() { server.settings.sessions.remove(activity.processID, .orderly) }

@@ -1,5 +1,5 @@
 import Schema
-import SessionState
+import SessionRegistry
 import Synchronization
 
 /// Counts the commands of one loop's clients, for `INFO commandstats` and `pg_stat_statements`.

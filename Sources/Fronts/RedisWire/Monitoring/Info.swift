@@ -2,7 +2,6 @@ import Glibc
 import Operations
 import Runtime
 import Schema
-import SessionState
 
 /// `INFO`. The figures are those of this node, but for the keyspace. A field that Apus does not measure is left out.
 struct Info {

@@ -1,4 +1,5 @@
 import SQL
+import SessionRegistry
 import SessionState
 import Values
 

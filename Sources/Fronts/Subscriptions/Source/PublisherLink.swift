@@ -1,6 +1,6 @@
 import PostgresClient
 import Runtime
-import SessionState
+import SessionRegistry
 import Values
 
 /// A replication connection, whose errors are those of a subscriber.

@@ -2,6 +2,7 @@ import PostgresWire
 import Runtime
 import SQL
 import Schema
+import SessionRegistry
 import SessionState
 import Tokens
 import Values

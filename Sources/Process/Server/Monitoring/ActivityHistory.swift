@@ -1,4 +1,4 @@
-import SessionState
+import SessionRegistry
 
 /// The last hour, day and week of a node, each in a bounded number of steps. Steps begin at multiples of their length on the wall clock, so
 /// those of all nodes can be added.

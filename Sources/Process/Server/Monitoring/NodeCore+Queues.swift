@@ -3,6 +3,7 @@ import Operations
 import RedisWire
 import Scheduling
 import Schema
+import SessionRegistry
 import SessionState
 
 extension NodeCore {

@@ -6,6 +6,7 @@ import Node
 import PostgresWire
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Synchronization
 import Tablet

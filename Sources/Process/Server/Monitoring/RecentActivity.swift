@@ -3,6 +3,7 @@ import Histograms
 import Node
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Synchronization
 import Tablet

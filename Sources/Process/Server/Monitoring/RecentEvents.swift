@@ -1,6 +1,6 @@
 import Keys
 import Logging
-import SessionState
+import SessionRegistry
 import Synchronization
 
 /// The last lines of a node's log, for `sys.events`.

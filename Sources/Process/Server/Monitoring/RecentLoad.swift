@@ -1,6 +1,6 @@
 import Keys
 import Runtime
-import SessionState
+import SessionRegistry
 import Synchronization
 
 /// How much a node's sessions have used each relation in the last 30 to 60 seconds.

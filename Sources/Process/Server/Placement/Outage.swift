@@ -1,3 +1,4 @@
+import CatalogChanges
 import PlacementRules
 import Schema
 import SessionState

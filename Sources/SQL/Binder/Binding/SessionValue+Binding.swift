@@ -3,7 +3,6 @@ import Keys
 import Operations
 import Plan
 import Schema
-import SessionState
 import Values
 
 extension SessionValue {

@@ -4,6 +4,7 @@ import MVCC
 import Operations
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

@@ -2,7 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// The document keys of the next rows that a query may lock, in its order; nil at the end. `count` says about how many are wanted.

@@ -5,7 +5,7 @@ import Operations
 import Plan
 import Runtime
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// Rows of a table by way of an index: entries come in batches, and for each batch the rows that they lead to are read at

@@ -1,5 +1,6 @@
 import Plan
 import Schema
+import SessionRegistry
 import SessionState
 
 extension Scan {

@@ -1,3 +1,4 @@
+import CatalogChanges
 import Expressions
 import Keys
 import Plan

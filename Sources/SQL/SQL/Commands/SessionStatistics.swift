@@ -7,6 +7,7 @@ import Operations
 import Runtime
 import Scheduling
 import Schema
+import SessionRegistry
 import SessionState
 import SystemCatalog
 import Values

@@ -2,7 +2,7 @@ import Keys
 import Operations
 import Runtime
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// Small tablets that lie next to each other are made one, by hand.

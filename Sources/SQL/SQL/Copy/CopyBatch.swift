@@ -1,7 +1,7 @@
 import Executor
 import Expressions
 import Plan
-import SessionState
+import SessionRegistry
 import Values
 
 /// Some lines of COPY input on their way to the table's `RowInserter`. It runs on a thread for queries.

@@ -4,6 +4,7 @@ import Operations
 import Plan
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

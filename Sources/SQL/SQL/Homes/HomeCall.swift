@@ -5,6 +5,7 @@ import Operations
 import Plan
 import Routing
 import Schema
+import SessionRegistry
 import SessionState
 import Syntax
 import Values

@@ -2,6 +2,7 @@ import Coding
 import Keys
 import Operations
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

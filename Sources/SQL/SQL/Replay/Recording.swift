@@ -3,6 +3,7 @@ import Mutants
 import Operations
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

@@ -2,7 +2,7 @@ import Keys
 import Operations
 import Plan
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// The advisory locks of a session, which hold in its database on all nodes.

@@ -6,6 +6,7 @@ import Optimizer
 import Plan
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Syntax
 import Values

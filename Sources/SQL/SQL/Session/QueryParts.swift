@@ -3,6 +3,7 @@ import Expressions
 import Operations
 import Runtime
 import Scheduling
+import SessionRegistry
 import SessionState
 import SystemCatalog
 import Values

@@ -6,6 +6,7 @@ import Keys
 import Operations
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Syntax
 import Values

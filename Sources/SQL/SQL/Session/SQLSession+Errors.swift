@@ -1,5 +1,5 @@
+import CatalogChanges
 import Schema
-import SessionState
 import Values
 
 extension SQLSession {

@@ -1,5 +1,6 @@
 import Executor
 import Runtime
+import SessionRegistry
 import SessionState
 import Synchronization
 import Values

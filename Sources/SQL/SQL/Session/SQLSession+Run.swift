@@ -6,6 +6,7 @@ import Plan
 import Routing
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import SystemCatalog
 import Values

@@ -2,6 +2,7 @@ import Keys
 import Plan
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

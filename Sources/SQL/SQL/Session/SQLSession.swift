@@ -6,6 +6,7 @@ import Operations
 import Runtime
 import Scheduling
 import Schema
+import SessionRegistry
 import SessionState
 import Syntax
 import SystemCatalog

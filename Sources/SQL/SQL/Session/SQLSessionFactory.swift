@@ -1,9 +1,11 @@
+import CatalogChanges
 import Executor
 import Keys
 import Operations
 import Runtime
 import Scheduling
 import Schema
+import SessionRegistry
 import SessionState
 import Traces
 import Values

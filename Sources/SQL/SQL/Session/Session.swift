@@ -1,5 +1,6 @@
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 

@@ -1,6 +1,6 @@
 import Runtime
 import Scheduling
-import SessionState
+import SessionRegistry
 import Values
 
 /// A session's way into the queue of its database.

@@ -2,6 +2,7 @@ import Keys
 import Operations
 import Scheduling
 import Schema
+import SessionRegistry
 import SessionState
 import Syntax
 import SystemCatalog

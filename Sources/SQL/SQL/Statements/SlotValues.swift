@@ -7,6 +7,7 @@ import Operations
 import Plan
 import Runtime
 import Schema
+import SessionRegistry
 import SessionState
 import SystemCatalog
 import Values

@@ -3,6 +3,7 @@ import Operations
 import Plan
 import Routing
 import Schema
+import SessionRegistry
 import SessionState
 import Syntax
 import Values

@@ -1,5 +1,6 @@
 import BackupFiles
 import Backups
+import CatalogChanges
 import Expressions
 import Keys
 import Logging
@@ -7,7 +8,6 @@ import Node
 import Operations
 import Runtime
 import Schema
-import SessionState
 import Synchronization
 import Transactions
 import Values

@@ -3,7 +3,7 @@ import Keys
 import Operations
 import Plan
 import Schema
-import SessionState
+import SessionRegistry
 import Values
 
 /// How a tablet finds the rows that a statement changes or locks: by their keys, or by the entries of an index.

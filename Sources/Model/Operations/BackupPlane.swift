@@ -1,3 +1,4 @@
+import CatalogChanges
 import Schema
 import Values
 

@@ -10,15 +10,6 @@ package struct RowChanges: Sendable {
 
   package var count: Int { inserted + updated + deleted + transferred }
 
-  package mutating func add(_ count: Int, by tag: CommandTag) {
-    switch tag {
-    case .insert: inserted += count
-    case .update: updated += count
-    case .delete: deleted += count
-    case .select, .merge, .show, .explain, .fetch, .call: break
-    }
-  }
-
   package static func += (sum: inout Self, other: Self) {
     sum.inserted += other.inserted
     sum.updated += other.updated
