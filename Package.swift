@@ -157,7 +157,8 @@ let modules: [Target] = [
   module("Base/Traces"),
   module("Base/Passwords", ["COpenSSL"]),
   module("Base/Security", ["CLibSSL", "Passwords", "Runtime", nio, logging]),
-  module("Base/Tokens", ["CCurl", "CLibSSL", "Passwords", "Runtime", "Security", "Values"], settings: compact),
+  module("Base/HTTPClient", ["CCurl"], settings: cold),
+  module("Base/Tokens", ["CLibSSL", "HTTPClient", "Passwords", "Runtime", "Security", "Values"], settings: compact),
 
   // Model: expressions, and the descriptions of tables and placement that all layers share.
   module("Model/PlacementRules", ["Keys", "Values"], settings: compact),
@@ -274,7 +275,7 @@ let modules: [Target] = [
       "Runtime", "Scheduling", "Schema", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog",
       logging,
     ], settings: compact),
-  module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"], settings: cold),
+  module("Cluster/S3Client", ["COpenSSL", "HTTPClient", "Passwords"], settings: cold),
   module(
     "Cluster/BackupFiles",
     ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values"]),
@@ -359,7 +360,7 @@ let modules: [Target] = [
     ], settings: compact),
 
   // Process: settings, sockets and HTTP pages around a node.
-  module("Process/TraceExport", ["CCurl", "Coding", "Runtime", "Traces", logging]),
+  module("Process/TraceExport", ["Coding", "HTTPClient", "Runtime", "Traces", logging]),
   module(
     "Process/Console",
     ["CConsoleFiles", "Keys", "Operations", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "Values"],
@@ -375,7 +376,10 @@ let modules: [Target] = [
     ], settings: cold),
   module(
     "Process/Operator",
-    ["CCurl", "Encryption", "Keys", "Passwords", "PlacementRules", "PostgresClient", "Runtime", "Security", "Values"],
+    [
+      "Encryption", "HTTPClient", "Keys", "Passwords", "PlacementRules", "PostgresClient", "Runtime", "Security",
+      "Values",
+    ],
     settings: cold),
 
   // Verification: simulated clusters, and workloads that check real ones.
@@ -392,15 +396,16 @@ let modules: [Target] = [
   module(
     "Verification/UserScripts", ["Node", "Runtime", "SQL", "SQLShell", "Simulation", "CatalogChanges", "Values"],
     settings: cold),
-  module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", "RedisClient", yams], settings: cold),
+  module(
+    "Verification/LiveWorkloads", ["Checkers", "HTTPClient", "PostgresClient", "RedisClient", yams], settings: cold),
 
   .executableTarget(
     name: "apus",
     dependencies: [
-      "BackupFiles", "Backups", "CCommit", "CatalogChanges", "Encryption", "Functions", "LiveWorkloads", "Mutants",
-      "Node", "Operations", "Operator", "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell",
-      "Schema", "Security", "Server", "SessionState", "Simulation", "Spatial", "Standby", "Subscriptions", "Tokens",
-      "UserScripts", "Values", logging, argumentParser,
+      "BackupFiles", "Backups", "CCommit", "CatalogChanges", "Encryption", "Functions", "HTTPClient", "LiveWorkloads",
+      "Mutants", "Node", "Operations", "Operator", "PostgresClient", "RedisClient", "RedisImport", "S3Client",
+      "SQLShell", "Schema", "Security", "Server", "SessionState", "Simulation", "Spatial", "Standby", "Subscriptions",
+      "Tokens", "UserScripts", "Values", logging, argumentParser,
     ],
     swiftSettings: cold,
     linkerSettings: [allocator, hugePages] + staticRuntime),

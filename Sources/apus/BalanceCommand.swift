@@ -11,12 +11,12 @@ struct BalanceCommand: ParsableCommand {
       """,
     subcommands: [Status.self, On.self, Off.self])
 
-  struct Status: AsyncParsableCommand {
+  struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Show replicas, leaders and load of each node.")
     @OptionGroup var server: NodePages
 
-    func run() async throws {
-      let status = try await server.status()
+    func run() throws {
+      let status = try server.status()
       let moves = try PlacementCommand.plan(nil, for: status).moves
       let rows = status.nodes.map { node -> [String] in
         let led = status.tablets.filter { $0.leader == node.id }
@@ -35,23 +35,23 @@ struct BalanceCommand: ParsableCommand {
     }
   }
 
-  struct On: AsyncParsableCommand {
+  struct On: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Let replicas and leaders move for balance.")
     @OptionGroup var server: NodePages
 
-    func run() async throws { try await BalanceCommand.set(true, at: server) }
+    func run() throws { try BalanceCommand.set(true, at: server) }
   }
 
-  struct Off: AsyncParsableCommand {
+  struct Off: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Begin no more moves for balance.")
     @OptionGroup var server: NodePages
 
-    func run() async throws { try await BalanceCommand.set(false, at: server) }
+    func run() throws { try BalanceCommand.set(false, at: server) }
   }
 
-  private static func set(_ isOn: Bool, at server: NodePages) async throws {
+  private static func set(_ isOn: Bool, at server: NodePages) throws {
     try server.execute(
-      "SELECT apus_set_balance(\(isOn))", at: try await server.status(), hint: "apus balance status shows how it is now"
+      "SELECT apus_set_balance(\(isOn))", at: try server.status(), hint: "apus balance status shows how it is now"
     )
     say("balancing is \(isOn ? "on" : "off")")
   }

@@ -3,7 +3,7 @@ import PostgresClient
 import Server
 
 /// `apus check`: whether rows keep their constraints, indexes agree with their tables, and replicas with each other.
-struct CheckCommand: AsyncParsableCommand {
+struct CheckCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "check", abstract: "Verify constraints, and compare indexes with tables and replicas with leaders.",
     discussion: """
@@ -22,7 +22,7 @@ struct CheckCommand: AsyncParsableCommand {
       AND nspname NOT IN ('pg_catalog', 'information_schema', 'sys') ORDER BY 1
     """
 
-  func run() async throws {
+  func run() throws {
     var target = try server.connection.targetWithPassword()
     var (tableCount, findingCount) = (0, 0)
     // A database may have several names.
@@ -48,15 +48,15 @@ struct CheckCommand: AsyncParsableCommand {
     } catch {
       throw CleanExit.failure("error: \(error.message)")
     }
-    findingCount += await printRepairs()
+    findingCount += printRepairs()
     say("tables checked: \(tableCount); findings: \(findingCount)")
     if findingCount > 0 { throw ExitCode(1) }
   }
 
   /// - Returns: the number of findings. A repair that is over is none.
-  private func printRepairs() async -> Int {
+  private func printRepairs() -> Int {
     guard let address = try? server.address(),
-      let status: StatusDocument = await server.find("status", of: "\(address)")
+      let status: StatusDocument = server.find("status", of: "\(address)")
     else {
       _ = CleanExit.failure("note: repairs are not listed, as no status page answers; name one with --http")
       return 0

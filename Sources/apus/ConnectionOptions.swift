@@ -61,24 +61,5 @@ struct ConnectionOptions: ParsableArguments {
     return ["require", "verify-ca", "verify-full"].contains(mode)
   }
 
-  /// For the ports where no libpq logs in.
-  func login() throws -> HTTPClient.Login {
-    let parameters = try target().resolved.parameters
-    func path(_ name: String, or file: String) -> String {
-      parameters[name] ?? "\(NSHomeDirectory())/.postgresql/\(file)"
-    }
-    let root = path("sslrootcert", or: "root.crt")
-    guard let pem = try SecretFile.read(root) else {
-      throw SecurityError(
-        "the node is secure, and there is no \(root)\nhint: set PGSSLROOTCERT to the cluster's ca.crt")
-    }
-    var login = HTTPClient.Login(
-      trust: try Trust(try Certificate.read(pem: pem, from: root)), user: parameters["user"] ?? "")
-    (login.password, login.checksName) = (parameters["password"], parameters["sslmode"] != "verify-ca")
-    let certificate = path("sslcert", or: "postgresql.crt")
-    if FileManager.default.fileExists(atPath: certificate) {
-      login.identity = try TLSIdentity(certificate: certificate, key: path("sslkey", or: "postgresql.key"))
-    }
-    return login
-  }
+  func login() throws -> NodeLogin { try NodeLogin(try target().resolved.parameters) }
 }

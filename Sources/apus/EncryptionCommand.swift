@@ -40,7 +40,7 @@ struct EncryptionCommand: ParsableCommand {
 
     func run() async throws {
       try server.execute(
-        "SELECT apus_rotate_encryption_keys()", at: try await server.status(),
+        "SELECT apus_rotate_encryption_keys()", at: try server.status(),
         hint: "apus encryption status shows the nodes")
       let (document, _) = try await EncryptionCommand.document(at: server, waits: !noWait, isQuiet: false)
       say(EncryptionCommand.text(of: document), terminator: "")
@@ -53,7 +53,7 @@ struct EncryptionCommand: ParsableCommand {
   ) {
     var nextReport = ContinuousClock.now + .seconds(2)
     while true {
-      let bytes = try await server.get("encryption")
+      let bytes = try server.get("encryption")
       let document: EncryptionDocument = try server.document(in: bytes)
       let busy = document.nodes.filter { $0.status?.isRewriting == true }
       guard waits, !busy.isEmpty else { return (document, bytes) }

@@ -143,7 +143,7 @@ struct RedisPort: ParsableArguments {
       }
     }
     var login = try options.login()
-    let secure = try RedisConnection(host: host, port: port, tls: try login.session(for: .sql, with: host))
+    let secure = try RedisConnection(host: host, port: port, tls: try login.session(with: host))
     if login.password == nil, try secure.call("PING").errorCode != "NOAUTH" { return secure }
     if login.password == nil, try options.askForPassword() { login = try options.login() }
     try secure.require("AUTH", login.user, login.password ?? "")

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import HTTPClient
 import Operations
 import PostgresClient
 import Runtime
@@ -59,10 +60,10 @@ struct NodePages: ParsableArguments {
     return found
   }
 
-  func get(_ page: String) async throws -> Data {
+  func get(_ page: String) throws -> Data {
     let address = try address()
     do {
-      return try await fetch(page, from: address)
+      return try fetch(page, from: address)
     } catch let error as SecurityError {
       throw CleanExit.failure("error: \(address): \(error)")
     } catch let error as ExitCode {
@@ -89,11 +90,11 @@ struct NodePages: ParsableArguments {
     return PlacementFile.database(named: target.parameters["dbname"] ?? target.resolved.database)
   }
 
-  func status() async throws -> StatusDocument { try document(in: try await get("status")) }
+  func status() throws -> StatusDocument { try document(in: try get("status")) }
 
   /// For one page of several: nil where the node does not answer.
-  func find<Document: Decodable>(_ page: String, of node: String) async -> Document? {
-    guard let address = Address(node), let bytes = try? await fetch(page, from: address) else { return nil }
+  func find<Document: Decodable>(_ page: String, of node: String) -> Document? {
+    guard let address = Address(node), let bytes = try? fetch(page, from: address) else { return nil }
     return try? JSONDecoder().decode(Document.self, from: bytes)
   }
 
@@ -117,15 +118,33 @@ struct NodePages: ParsableArguments {
     }
   }
 
-  private func fetch(_ page: String, from address: Address) async throws -> Data {
+  private func fetch(_ page: String, from address: Address) throws -> Data {
     let needsTLS = try connection.requiresTLS() || http?.hasPrefix("https://") == true
-    var answer = try await HTTPClient.get("/\(page)", from: address, as: needsTLS ? try connection.login() : nil)
-    if answer.status == 426 { answer = try await HTTPClient.get("/\(page)", from: address, as: try connection.login()) }
+    var answer = try Self.request(page, from: address, as: needsTLS ? try connection.login() : nil)
+    if answer.status == 426 { answer = try Self.request(page, from: address, as: try connection.login()) }
     if answer.status == 401, try connection.askForPassword() {
-      answer = try await HTTPClient.get("/\(page)", from: address, as: try connection.login())
+      answer = try Self.request(page, from: address, as: try connection.login())
     }
     guard [401, 403, 421, 429].contains(answer.status) else { return Data(answer.body) }
     let hint = answer.status == 401 ? "\nhint: set PGUSER, and PGPASSWORD or PGSSLCERT and PGSSLKEY" : ""
     throw SecurityError(String(decoding: answer.body.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self) + hint)
+  }
+
+  private struct NoHostName: Error {}
+
+  /// - Throws: `SecurityError` where TLS fails; anything else where no node answers.
+  private static func request(_ page: String, from address: Address, as login: NodeLogin?) throws -> HTTPClient.Response
+  {
+    // PGHOST may be the directory of a socket. In a URL, a part of it would count as the host.
+    guard !address.host.contains(where: "/@?#".contains) else { throw NoHostName() }
+    var options = HTTPClient.Options(deadline: .stall(seconds: 60), bodyBytesMax: 1 << 30)
+    options.connectSeconds = 10
+    login?.secure(&options)
+    let response = HTTPClient(options).send(
+      "GET", "\(login == nil ? "http" : "https")://\(address)/\(page)",
+      as: login.flatMap { login in login.password.map { .basic(user: login.user, password: $0) } })
+    guard let failure = response.failure else { return response }
+    guard failure.isOfTLS else { throw failure }
+    throw SecurityError(failure.detail.isEmpty ? failure.description : failure.detail)
   }
 }

@@ -22,7 +22,7 @@ extension PlacementCommand {
 
     func run() async throws {
       let placement = try file.read(for: try server.database())
-      let status = try await server.status()
+      let status = try server.status()
       let plan = try PlacementCommand.plan(placement, for: status)
       try change(plan, status)
       let absences = plan.absences.joined(separator: "\n")
@@ -51,7 +51,7 @@ extension PlacementCommand {
     private func follow(_ placement: PlacementFile) async throws {
       var last = ""
       while true {
-        let status = try await server.status()
+        let status = try server.status()
         let plan = try PlacementCommand.plan(placement, for: status)
         guard plan.changes.isEmpty else {
           throw CleanExit.failure("error: another client changed the placement meanwhile\nhint: run the command again")

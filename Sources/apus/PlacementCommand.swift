@@ -52,28 +52,28 @@ struct PlacementCommand: ParsableCommand {
     }
   }
 
-  struct Show: AsyncParsableCommand {
+  struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Print a cluster's placement as a file.")
     @OptionGroup var server: NodePages
 
-    func run() async throws { say(try await server.status().file.yaml(for: try server.database()), terminator: "") }
+    func run() throws { say(try server.status().file.yaml(for: try server.database()), terminator: "") }
   }
 
-  struct Plan: AsyncParsableCommand {
+  struct Plan: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Show what a file would change: statements, replicas, leaders, bytes, and what the data survives.",
       discussion: "Nothing is changed. Where several nodes are as good, replicas may go to others than it says.")
     @OptionGroup var file: File
     @OptionGroup var server: NodePages
 
-    func run() async throws {
+    func run() throws {
       let placement = try file.read(for: try server.database())
-      let status = try await server.status()
+      let status = try server.status()
       PlacementCommand.show(PlacementText(status).text(of: try PlacementCommand.plan(placement, for: status)))
     }
   }
 
-  struct Explain: AsyncParsableCommand {
+  struct Explain: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Say why a table's replicas are where they are, or what stops without a region.")
     @Argument(help: "The table or index, with its schema if that is not public.") var table: String?
@@ -97,8 +97,8 @@ struct PlacementCommand: ParsableCommand {
       return Outage(of: lost, in: status)
     }
 
-    func run() async throws {
-      let status = try await server.status()
+    func run() throws {
+      let status = try server.status()
       guard let table else { return say(PlacementText(status).text(of: try outage(in: status)), terminator: "") }
       let holders = status.relation(named: table, in: try server.database()).map(status.holders) ?? []
       let explanations = holders.compactMap { PlacementExplanation(of: $0, in: status) }
@@ -123,20 +123,20 @@ struct PlacementCommand: ParsableCommand {
 
     func run() async throws {
       let end = ContinuousClock.now + .seconds(30)
-      var (status, audit) = try await look()
+      var (status, audit) = try look()
       while audit.isErasing, ContinuousClock.now < end {
         try await Task.sleep(for: .milliseconds(250))
-        (status, audit) = try await look()
+        (status, audit) = try look()
       }
       PlacementCommand.show(PlacementText(status).text(of: audit))
       if !audit.isGood { throw ExitCode.failure }
     }
 
-    private func look() async throws -> (StatusDocument, PlacementAudit) {
-      let status = try await server.status()
+    private func look() throws -> (StatusDocument, PlacementAudit) {
+      let status = try server.status()
       var folders: [FolderDocument] = []
       for node in status.nodes {
-        if let folder: FolderDocument = await server.find("folder", of: node.http) { folders.append(folder) }
+        if let folder: FolderDocument = server.find("folder", of: node.http) { folders.append(folder) }
       }
       return (status, PlacementAudit(status, folders: folders))
     }

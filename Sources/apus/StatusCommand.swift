@@ -3,7 +3,7 @@ import Foundation
 import Server
 
 /// `apus status`: what one node says of the cluster.
-struct StatusCommand: AsyncParsableCommand {
+struct StatusCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "status", abstract: "Show nodes, tables and tablets as one node sees them.")
 
@@ -18,8 +18,8 @@ struct StatusCommand: AsyncParsableCommand {
   @Flag(name: .long, help: "End with status 1 if there is an alarm.")
   var check = false
 
-  func run() async throws {
-    let bytes = try await server.get("status")
+  func run() throws {
+    let bytes = try server.get("status")
     if json {
       try Output.write(bytes)
       if !check { return }

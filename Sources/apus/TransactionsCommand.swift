@@ -3,7 +3,7 @@ import Foundation
 import Server
 
 /// `apus transactions`: who holds, who waits, and for whom.
-struct TransactionsCommand: AsyncParsableCommand {
+struct TransactionsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "transactions", abstract: "Show the open transactions of all nodes, and who waits for whom.",
     discussion: """
@@ -20,8 +20,8 @@ struct TransactionsCommand: AsyncParsableCommand {
   @Flag(name: .long, help: "Only those that wait, and those they wait for.")
   var waiting = false
 
-  func run() async throws {
-    let bytes = try await server.get("transactions")
+  func run() throws {
+    let bytes = try server.get("transactions")
     if json {
       try Output.write(bytes)
       return

@@ -13,13 +13,13 @@ struct UpgradeCommand: ParsableCommand {
       """,
     subcommands: [Status.self, Finalize.self])
 
-  struct Status: AsyncParsableCommand {
+  struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Show the cluster version, and which versions each node knows.")
     @OptionGroup var server: NodePages
 
-    func run() async throws {
-      let status = try await UpgradeCommand.status(at: server)
+    func run() throws {
+      let status = try UpgradeCommand.status(at: server)
       let rows = status.nodes.map { node -> [String] in
         guard let release = node.release, let oldest = node.oldestVersion, let newest = node.newestVersion else {
           return ["\(node.id)", "not heard", "-"]
@@ -39,25 +39,25 @@ struct UpgradeCommand: ParsableCommand {
     }
   }
 
-  struct Finalize: AsyncParsableCommand {
+  struct Finalize: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Raise the cluster version, once all nodes run the new release. This cannot be undone.")
     @OptionGroup var server: NodePages
 
-    func run() async throws {
-      let status = try await UpgradeCommand.status(at: server)
+    func run() throws {
+      let status = try UpgradeCommand.status(at: server)
       guard status.target > status.clusterVersion else {
         return say("the cluster is at version \(status.clusterVersion); there is nothing to finalize")
       }
       try server.execute(
-        "SELECT apus_finalize_upgrade(\(status.target))", at: try await server.status(),
+        "SELECT apus_finalize_upgrade(\(status.target))", at: try server.status(),
         hint: "apus upgrade status shows the nodes")
       say("the cluster is at version \(status.target)")
     }
   }
 
-  private static func status(at server: NodePages) async throws -> UpgradeStatus {
-    let bytes = try await server.get("upgrade")
+  private static func status(at server: NodePages) throws -> UpgradeStatus {
+    let bytes = try server.get("upgrade")
     let status: UpgradeStatus = try server.document(in: bytes)
     return status
   }

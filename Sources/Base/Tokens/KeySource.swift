@@ -1,4 +1,4 @@
-import CCurl
+import HTTPClient
 import Security
 import Values
 
@@ -104,34 +104,15 @@ struct KeySource: Sendable {
     return material.flatMap { TokenKey(id: entry["kid"]?.textValue, algorithm: entry["alg"]?.textValue, $0) }
   }
 
-  private final class Received {
-    var bytes: [UInt8] = []
-  }
-
   private func download(authorities: String?) throws(SecurityError) -> [UInt8] {
-    guard let handle = curl_easy_init() else { throw SecurityError("libcurl cannot start") }
-    defer { curl_easy_cleanup(handle) }
-    let received = Received()
-    curl_set_text(handle, CURLOPT_URL, location)
-    curl_set_text(handle, CURLOPT_PROTOCOLS_STR, "https")
-    if let authorities {
-      curl_set_text(handle, CURLOPT_CAINFO, authorities)
-      curl_set_pointer(handle, CURLOPT_CAPATH, nil)
+    var options = HTTPClient.Options(deadline: .total(seconds: 10), bodyBytesMax: Self.byteCountMax)
+    options.authorities = authorities
+    options.usesProxy = true
+    let response = HTTPClient(options).send("GET", location)
+    if let failure = response.failure { throw SecurityError("\(location) cannot be read: \(failure)") }
+    guard (200..<300).contains(response.status) else {
+      throw SecurityError("\(location) cannot be read: status \(response.status)")
     }
-    curl_set_number(handle, CURLOPT_NOSIGNAL, 1)
-    curl_set_number(handle, CURLOPT_TIMEOUT, 10)
-    curl_set_number(handle, CURLOPT_FAILONERROR, 1)
-    curl_set_pointer(handle, CURLOPT_WRITEDATA, Unmanaged.passUnretained(received).toOpaque())
-    curl_set_writer(handle) { bytes, _, count, context in
-      guard let context else { return 0 }
-      let received = Unmanaged<Received>.fromOpaque(context).takeUnretainedValue()
-      received.bytes += UnsafeRawBufferPointer(start: bytes, count: count)
-      return received.bytes.count <= KeySource.byteCountMax ? count : 0
-    }
-    let result = curl_easy_perform(handle)
-    guard result == CURLE_OK else {
-      throw SecurityError("\(location) cannot be read: \(String(cString: curl_easy_strerror(result)))")
-    }
-    return received.bytes
+    return response.body
   }
 }

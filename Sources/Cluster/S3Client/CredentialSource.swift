@@ -1,4 +1,5 @@
 import Foundation
+import HTTPClient
 
 /// The credentials of this process, from the variables and files of AWS's own tools. Each call reads them anew.
 package struct CredentialSource {
@@ -11,13 +12,13 @@ package struct CredentialSource {
   }
 
   /// - Returns: nil where none are configured.
-  func fetch(through session: HTTPSession) throws(S3Error) -> S3Settings.Credentials? {
+  func fetch(through client: HTTPClient) throws(S3Error) -> S3Settings.Credentials? {
     let profile = Profile(environment: environment, read: read)
     if let keys = profile.keys { return keys }
     if let file = profile.value("web_identity_token_file", or: "AWS_WEB_IDENTITY_TOKEN_FILE"),
       let role = profile.value("role_arn", or: "AWS_ROLE_ARN")
     {
-      return try assume(role, withTokenIn: file, profile, session)
+      return try assume(role, withTokenIn: file, profile, client)
     }
     guard let command = profile.value("credential_process") else { return nil }
     return try Self.run(command)
@@ -25,7 +26,7 @@ package struct CredentialSource {
 
   /// `AssumeRoleWithWebIdentity` of the Security Token Service.
   private func assume(
-    _ role: String, withTokenIn file: String, _ profile: Profile, _ session: HTTPSession
+    _ role: String, withTokenIn file: String, _ profile: Profile, _ client: HTTPClient
   ) throws(S3Error) -> S3Settings.Credentials {
     guard let token = read(file)?.trimmingCharacters(in: .whitespacesAndNewlines) else {
       throw S3Error(code: "", description: "the web identity token in \(file) cannot be read")
@@ -37,12 +38,11 @@ package struct CredentialSource {
       ("Action", "AssumeRoleWithWebIdentity"), ("Version", "2011-06-15"), ("RoleArn", role),
       ("RoleSessionName", profile.value("role_session_name", or: "AWS_ROLE_SESSION_NAME") ?? "apus"),
       ("WebIdentityToken", token),
-    ].map { "\($0)=\(HTTPSession.encoded($1))" }.joined(separator: "&")
-    let answer = session.send(
-      "POST", endpoint, headers: ["content-type: application/x-www-form-urlencoded"], body: Array(form.utf8),
-      signer: nil)
+    ].map { "\($0)=\($1.percentEncoded)" }.joined(separator: "&")
+    let answer = client.send(
+      "POST", endpoint, headers: ["content-type: application/x-www-form-urlencoded"], body: Array(form.utf8))
     guard let keyID = answer.values("AccessKeyId").first, let secret = answer.values("SecretAccessKey").first else {
-      throw S3Error(code: "", description: "role \(role) cannot be assumed: \(answer.failure)")
+      throw S3Error(code: "", description: "role \(role) cannot be assumed: \(answer.cause)")
     }
     return S3Settings.Credentials(keyID: keyID, secret: secret, token: answer.values("SessionToken").first)
   }

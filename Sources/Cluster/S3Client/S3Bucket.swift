@@ -1,4 +1,5 @@
 import Foundation
+import HTTPClient
 
 /// The objects of one bucket. Every call blocks, and one thread at a time may make them.
 package final class S3Bucket {
@@ -33,7 +34,7 @@ package final class S3Bucket {
         let part = try connection.request(
           "PUT", key, query: ["partNumber": "\(index + 1)", "uploadId": upload],
           body: Array(bytes[start...].prefix(Self.partBytes)))
-        parts += "<Part><PartNumber>\(index + 1)</PartNumber><ETag>\(part.tag ?? "")</ETag></Part>"
+        parts += "<Part><PartNumber>\(index + 1)</PartNumber><ETag>\(part.headers["etag"] ?? "")</ETag></Part>"
       }
       let list = "<CompleteMultipartUpload>\(parts)</CompleteMultipartUpload>"
       let answer = try connection.request("POST", key, query: ["uploadId": upload], body: Array(list.utf8))

@@ -1,11 +1,11 @@
-import CCurl
 import COpenSSL
 import Foundation
+import HTTPClient
 import Passwords
 
 /// Signed requests to one bucket. One thread at a time may use it.
 final class S3Connection {
-  private let session: HTTPSession
+  private let client: HTTPClient
   private let source: CredentialSource
   private var credentials: S3Settings.Credentials
   private var address: BucketAddress
@@ -18,10 +18,15 @@ final class S3Connection {
   init(bucket: String, _ settings: S3Settings, source: CredentialSource, clock: RetryClock) throws(S3Error) {
     (self.clock, hasAnswered) = (clock, settings.hasAnswered ?? false)
     address = try BucketAddress(of: bucket, settings)
-    let session = try HTTPSession(authorities: settings.authorities)
-    (self.session, self.source) = (session, source)
+    var options = HTTPClient.Options(deadline: .stall(seconds: 30), bodyBytesMax: .max)
+    options.connectSeconds = 5
+    options.authorities = settings.authorities
+    options.usesProxy = true
+    let client = HTTPClient(options)
+    self.client = client
+    self.source = source
     var found = settings.credentials
-    if found == nil { found = try source.fetch(through: session) }
+    if found == nil { found = try source.fetch(through: client) }
     guard let found else {
       throw S3Error(
         code: "",
@@ -35,13 +40,14 @@ final class S3Connection {
   /// the wrong region.
   func request(
     _ method: String, _ key: String, query: [String: String] = [:], body: [UInt8] = []
-  ) throws(S3Error) -> HTTPSession.Response {
+  ) throws(S3Error) -> HTTPClient.Response {
     // libcurl before 8.3 signs the query as it stands, so it has to be canonical already.
-    let pairs = query.sorted { $0.key < $1.key }.map { "\($0.key)=\(HTTPSession.encoded($0.value))" }
-    let path = key.split(separator: "/", omittingEmptySubsequences: false).map { HTTPSession.encoded(String($0)) }
+    let pairs = query.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.percentEncoded)" }
+    let path = key.split(separator: "/", omittingEmptySubsequences: false).map { String($0).percentEncoded }
     let target = path.joined(separator: "/") + (pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&"))
     var headers = ["x-amz-content-sha256: \(Digest.hex(Digest.sha256(body)))"]
-    if method == "PUT" || method == "POST" { headers.append("content-type: application/octet-stream") }
+    let hasBody = method == "PUT" || method == "POST"
+    if hasBody { headers.append("content-type: application/octet-stream") }
     // A bucket with Object Lock refuses an upload without it.
     if method == "PUT", let digest = Self.md5(of: body) { headers.append("content-md5: \(Base64.encode(digest))") }
     let began = clock.now()
@@ -49,18 +55,18 @@ final class S3Connection {
     var mayMove = true
     while true {
       let token = credentials.token.map { ["x-amz-security-token: \($0)"] } ?? []
-      let response = session.send(
-        method, "\(address.url)/\(target)", headers: headers + token, body: body, signer: (address.region, credentials))
-      let result = response.result
+      let response = client.send(
+        method, "\(address.url)/\(target)", headers: headers + token, body: hasBody ? body : nil,
+        as: .s3(region: address.region, keyID: credentials.keyID, secret: credentials.secret))
       // The completion of an upload may fail behind status 200.
       let mayBeError = response.status >= 300 || method == "POST"
-      let code = result == CURLE_OK && mayBeError ? response.values("Code").first : nil
-      if result == CURLE_OK, response.status < 300, code == nil {
+      let code = response.failure == nil && mayBeError ? response.values("Code").first : nil
+      if response.failure == nil, response.status < 300, code == nil {
         hasAnswered = true
         return response
       }
       if let code, Self.expiryCodes.contains(code), exchange(&mayRenew, with: false),
-        let renewed = try source.fetch(through: session), renewed != credentials
+        let renewed = try source.fetch(through: client), renewed != credentials
       {
         credentials = try renewed.checked()
         continue
@@ -74,9 +80,9 @@ final class S3Connection {
       guard response.mayPass(code: code), let pause = schedule.pause(after: clock.now() - began, using: &random) else {
         let place = response.values("Endpoint").first ?? region
         let hint = place.map { " (the bucket is at \($0): set the region or the endpoint)" } ?? ""
-        throw S3Error(code: code ?? "", description: "\(method) \(address.url)/\(key): \(response.failure)\(hint)")
+        throw S3Error(code: code ?? "", description: "\(method) \(address.url)/\(key): \(response.cause)\(hint)")
       }
-      clock.wait(max(pause, min(response.pause, RetrySchedule.outageMax - (clock.now() - began))))
+      clock.wait(max(pause, min(.seconds(response.retryAfterSeconds), RetrySchedule.outageMax - (clock.now() - began))))
     }
   }
 
@@ -87,12 +93,10 @@ final class S3Connection {
   }
 }
 
-extension HTTPSession.Response {
+extension HTTPClient.Response {
   /// Whether the same request may succeed later.
   fileprivate func mayPass(code: String?) -> Bool {
-    guard result == CURLE_OK else {
-      return ![CURLE_PEER_FAILED_VERIFICATION, CURLE_URL_MALFORMAT, CURLE_SSL_CACERT_BADFILE].contains(result)
-    }
+    if let failure { return !failure.isPermanent }
     // The store lacks the function, or this version of HTTP.
     if status == 501 || status == 505 { return false }
     return [200, 408, 429].contains(status) || status >= 500
@@ -103,7 +107,7 @@ extension HTTPSession.Response {
   fileprivate func otherRegion(code: String?) -> String? {
     let codes = ["AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidRegion"]
     guard [301, 302, 307].contains(status) || codes.contains(code ?? "") else { return nil }
-    if let named = region ?? values("Region").first { return named }
+    if let named = headers["x-amz-bucket-region"] ?? values("Region").first { return named }
     let host = /s3[.-]([a-z]{2}(?:-[a-z]+)+-[0-9]+)\.amazonaws\.com(?:\.cn)?$/
     let sentence = /^The ([a-z-]+-[0-9]+) location constraint/
     let found = values("Endpoint").first?.firstMatch(of: host) ?? values("Message").first?.firstMatch(of: sentence)

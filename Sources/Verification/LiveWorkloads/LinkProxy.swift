@@ -186,7 +186,7 @@ package final class LinkProxy: @unchecked Sendable {
     return listener
   }
 
-  static func connect(to port: Int) -> Int32? {
+  private static func connect(to port: Int) -> Int32? {
     let connection = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     if withAddress(port, { Glibc.connect(connection, $0, $1) }) == 0 { return connection }
     close(connection)

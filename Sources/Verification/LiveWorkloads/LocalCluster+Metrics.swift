@@ -1,4 +1,4 @@
-import Foundation
+import HTTPClient
 
 extension LocalCluster {
   private struct NoMetrics: Error { let node: Int }
@@ -17,17 +17,8 @@ extension LocalCluster {
 
   /// Nil where the node does not answer in time.
   func metrics(of node: Int, timeoutSeconds: Int = 2) -> String? {
-    guard let socket = LinkProxy.connect(to: httpPort(of: node)) else { return nil }
-    defer { close(socket) }
-    var limit = timeval(tv_sec: timeoutSeconds, tv_usec: 0)
-    setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
-    let request = "GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
-    send(socket, request, request.utf8.count, Int32(MSG_NOSIGNAL))
-    var (buffer, page) = ([UInt8](repeating: 0, count: 1 << 16), [UInt8]())
-    while case let count = recv(socket, &buffer, buffer.count, 0), count != 0 {
-      guard count > 0 else { return nil }
-      page += buffer[..<count]
-    }
-    return page.starts(with: "HTTP/1.1 200".utf8) ? String(decoding: page, as: UTF8.self) : nil
+    let client = HTTPClient(.init(deadline: .total(seconds: timeoutSeconds), bodyBytesMax: .max))
+    let response = client.send("GET", "http://127.0.0.1:\(httpPort(of: node))/metrics")
+    return response.failure == nil && response.status == 200 ? response.text : nil
   }
 }

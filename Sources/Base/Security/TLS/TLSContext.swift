@@ -28,6 +28,9 @@ package final class TLSContext: @unchecked Sendable {
     }
   }
 
+  /// For TLS 1.2, in OpenSSL's notation.
+  package static let ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20"
+
   let handle: OpaquePointer
   let isServer: Bool
   let channelBinding: [UInt8]?
@@ -41,7 +44,7 @@ package final class TLSContext: @unchecked Sendable {
     channelBinding = identity?.chain[0].channelBinding
     try SecurityError.require(
       apus_harden(handle, service == .nodes ? TLS1_3_VERSION : TLS1_2_VERSION), "TLS is too old")
-    SSL_CTX_set_cipher_list(handle, "ECDHE+AESGCM:ECDHE+CHACHA20")
+    SSL_CTX_set_cipher_list(handle, Self.ciphers)
     SSL_CTX_set_ciphersuites(handle, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256")
     // OpenSSL asks for a certificate, and checks that the peer has its key. `TLSSession` has the certificate itself checked.
     SSL_CTX_set_verify(handle, SSL_VERIFY_PEER, nil)

@@ -1,4 +1,5 @@
 import Foundation
+import HTTPClient
 
 /// The API server, under the pod's service account. Nothing is cached, so no decision rests on an old copy.
 struct Kubernetes {
@@ -28,7 +29,7 @@ struct Kubernetes {
   let server: String
   /// Nil for all.
   let namespace: String?
-  private let https = HTTPS(authorities: "\(account)/ca.crt")
+  private let https = HTTPClient(authorities: "\(account)/ca.crt")
 
   /// - Parameter path: what follows the kind in the URL.
   /// - Returns: `null` where the object to get or to delete does not exist.
@@ -39,14 +40,14 @@ struct Kubernetes {
     // The kubelet replaces the token before it expires.
     let token = try String(contentsOfFile: "\(Self.account)/token", encoding: .utf8).filter { !$0.isNewline }
     let scope = namespace.map { "/namespaces/\($0)" } ?? ""
-    let answer = try https.send(
-      method,
+    let answer = try https.answer(
+      to: method,
       "\(server)/\(kind.version == "v1" ? "api" : "apis")/\(kind.version)\(scope)/\(kind.rawValue.lowercased())s\(path)",
       headers: ["Authorization: Bearer \(token)", "Content-Type: application/\(type)"],
       body: body.map { JSON.text(of: $0) })
-    if answer.status < 300 { return try JSON.read(answer.body) }
+    if answer.status < 300 { return try JSON.read(answer.text) }
     if answer.status == 404, path.hasPrefix("/"), ["GET", "DELETE"].contains(method) { return .null }
-    let status: JSON? = try? JSON.read(answer.body)
+    let status: JSON? = try? JSON.read(answer.text)
     throw OperatorError(status?.message.text ?? "the API server answers \(answer.status) for \(kind.rawValue)")
   }
 

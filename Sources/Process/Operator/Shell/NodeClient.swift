@@ -1,4 +1,5 @@
 import Foundation
+import HTTPClient
 import PostgresClient
 import Security
 
@@ -7,7 +8,7 @@ final class NodeClient {
   /// The node that gets statements and commands.
   var host = ""
   private let directory = NSTemporaryDirectory() + "/apus-operator-\(UUID())"
-  private let https: HTTPS
+  private let https: HTTPClient
 
   /// The entries of a secret that reach a command. Other variables could make it run a program, or read the operator's files.
   private static let storeVariables = [
@@ -15,7 +16,7 @@ final class NodeClient {
   ]
 
   init(_ secrets: Secrets) throws {
-    https = HTTPS(authorities: "\(directory)/ca.crt", identity: "\(directory)/identity")
+    https = HTTPClient(authorities: "\(directory)/ca.crt", identity: "\(directory)/identity")
     let login = try secrets.login()
     _ = try file("ca.crt", login.authorities)
     _ = try file("identity", login.identity)
@@ -30,9 +31,9 @@ final class NodeClient {
   }
 
   func page(_ name: String, of host: String) throws -> String {
-    let answer = try https.send("GET", "https://\(host):8433/\(name)")
+    let answer = try https.answer(to: "GET", "https://\(host):8433/\(name)")
     guard answer.status == 200 else { throw OperatorError("\(host) answers \(answer.status) for /\(name)") }
-    return answer.body
+    return answer.text
   }
 
   private var target: PostgresConnection.Target {
