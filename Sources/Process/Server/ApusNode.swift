@@ -4,6 +4,7 @@ import Changes
 import Console
 import Cron
 import Executor
+import Glibc
 import Keys
 import Logging
 import NIOCore
@@ -24,12 +25,6 @@ import Upkeep
 import Values
 
 import class Encryption.DirectoryKeys
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// A running node: its core, and the ports for SQL clients, Redis clients and operators.
 package final class ApusNode: Sendable {

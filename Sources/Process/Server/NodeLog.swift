@@ -1,15 +1,10 @@
+import Glibc
 import Logging
 import Runtime
 import Synchronization
 
 import class Foundation.NSCondition
 import class Foundation.Thread
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// A node's log. A thread of its own writes the lines, so that a reader that stops reading blocks no event loop: lines
 /// beyond a bounded queue are dropped and counted.

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Glibc
 
 /// An open file descriptor. Letting go of it closes the file.
 struct PosixFile: ~Copyable {

@@ -1,10 +1,5 @@
+import Glibc
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// The operating system's files.
 package struct PosixFileSystem: FileSystem {
@@ -100,16 +95,11 @@ package struct PosixFileSystem: FileSystem {
   }
 
   package func allocate(_ path: String, byteCount: Int) throws(FileError) {
-    #if canImport(Glibc)
-      let file = try PosixFile(opening: path, flags: O_RDWR | O_CREAT)
-      var code = EINTR
-      // It returns the error, and leaves `errno` alone.
-      while code == EINTR { code = posix_fallocate(file.descriptor, 0, off_t(byteCount)) }
-      if code != 0 { throw FileError(errno: code, operation: "posix_fallocate", path: path) }
-    #else
-      let file = try openForAppend(path)
-      try file.reserve(max(0, byteCount - Int(clamping: file.size)))
-    #endif
+    let file = try PosixFile(opening: path, flags: O_RDWR | O_CREAT)
+    var code = EINTR
+    // It returns the error, and leaves `errno` alone.
+    while code == EINTR { code = posix_fallocate(file.descriptor, 0, off_t(byteCount)) }
+    if code != 0 { throw FileError(errno: code, operation: "posix_fallocate", path: path) }
   }
 
   package func truncate(_ path: String, to size: UInt64) throws(FileError) {

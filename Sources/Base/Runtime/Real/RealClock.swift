@@ -1,11 +1,6 @@
+import Glibc
 import Mutants
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// The operating system's clocks.
 package struct RealClock: Clock {
@@ -17,11 +12,7 @@ package struct RealClock: Clock {
   }
 
   // The time in which the machine is suspended counts: a leader that awakes must not take its lease for one that still runs.
-  #if canImport(Glibc)
-    package static let monotonic = Rule.countsSuspension.holds ? CLOCK_BOOTTIME : CLOCK_MONOTONIC
-  #else
-    package static let monotonic = CLOCK_MONOTONIC
-  #endif
+  package static let monotonic = Rule.countsSuspension.holds ? CLOCK_BOOTTIME : CLOCK_MONOTONIC
 
   package func monotonicNanoseconds() -> UInt64 {
     let time = read(Self.monotonic)

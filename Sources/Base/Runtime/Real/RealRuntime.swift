@@ -1,10 +1,5 @@
+import Glibc
 import NIOPosix
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// The runtime of a real process: SwiftNIO's event loops, threads, POSIX files, the system's clocks.
 package enum RealRuntime {

@@ -1,11 +1,6 @@
+import Glibc
 import NIOCore
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// Writes straight to a channel's socket, which spares the channel's pipeline. So no handler may change the bytes.
 ///

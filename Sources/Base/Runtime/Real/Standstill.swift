@@ -1,10 +1,5 @@
+import Glibc
 import NIOCore
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// An event loop stood still for long: one turn of it had too much to do, or the machine had no time for it.
 package struct Standstill: Sendable {

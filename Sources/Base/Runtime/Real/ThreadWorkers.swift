@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Glibc
 
 /// Threads of the operating system for work that blocks.
 package struct ThreadWorkers: BlockingWorkers {

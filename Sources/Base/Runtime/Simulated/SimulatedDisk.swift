@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Glibc
 
 /// A node's disk: what is written, what of it is safe, and what may go wrong with it.
 ///

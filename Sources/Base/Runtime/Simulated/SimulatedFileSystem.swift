@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
+import Glibc
 
 /// A node's files, on its simulated disk.
 struct SimulatedFileSystem: FileSystem {

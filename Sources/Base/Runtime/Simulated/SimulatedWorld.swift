@@ -1,10 +1,5 @@
+import Glibc
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
 
 /// A cluster's world in one thread: time, scheduling, network and disks that follow from a seed.
 ///
