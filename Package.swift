@@ -156,7 +156,7 @@ let modules: [Target] = [
   module("Base/Scheduling", ["Runtime", deque]),
   module("Base/Traces"),
   module("Base/Passwords", ["COpenSSL"]),
-  module("Base/Security", ["CLibSSL", "Passwords", "Runtime", nio, logging]),
+  module("Base/Security", ["CLibSSL", "Encodings", "Passwords", "Runtime", nio, logging]),
   module("Base/HTTPClient", ["CCurl"], settings: cold),
   module("Base/Tokens", ["CLibSSL", "HTTPClient", "Passwords", "Runtime", "Security", "Values"], settings: compact),
 
@@ -205,7 +205,8 @@ let modules: [Target] = [
     ["Batches", "Coding", "Expressions", "Keys", "MVCC", "Operations", "Schema", "Storage", "Tablet", "Values"]),
   module(
     "KeyValue/Encryption",
-    ["COpenSSL", "Coding", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging], settings: compact),
+    ["COpenSSL", "Coding", "Encodings", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging],
+    settings: compact),
   module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Operations", "Schema", "Values"]),
 
   // SQL: from the text of a statement to its rows.
@@ -275,7 +276,7 @@ let modules: [Target] = [
       "Runtime", "Scheduling", "Schema", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog",
       logging,
     ], settings: compact),
-  module("Cluster/S3Client", ["COpenSSL", "HTTPClient", "Passwords"], settings: cold),
+  module("Cluster/S3Client", ["COpenSSL", "Encodings", "HTTPClient", "Passwords"], settings: cold),
   module(
     "Cluster/BackupFiles",
     ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values"]),
@@ -330,7 +331,8 @@ let modules: [Target] = [
       "SessionState", "Tokens", "Values", nio, nioPosix, logging,
     ]),
   module(
-    "Fronts/RestQueries", ["Binder", "Expressions", "Keys", "Schema", "SessionState", "SystemCatalog", "Values"],
+    "Fronts/RestQueries",
+    ["Binder", "Encodings", "Expressions", "Keys", "Schema", "SessionState", "SystemCatalog", "Values"],
     settings: compact),
   module(
     "Fronts/WebAPI",
@@ -397,15 +399,16 @@ let modules: [Target] = [
     "Verification/UserScripts", ["Node", "Runtime", "SQL", "SQLShell", "Simulation", "CatalogChanges", "Values"],
     settings: cold),
   module(
-    "Verification/LiveWorkloads", ["Checkers", "HTTPClient", "PostgresClient", "RedisClient", yams], settings: cold),
+    "Verification/LiveWorkloads", ["Checkers", "Encodings", "HTTPClient", "PostgresClient", "RedisClient", yams],
+    settings: cold),
 
   .executableTarget(
     name: "apus",
     dependencies: [
-      "BackupFiles", "Backups", "CCommit", "CatalogChanges", "Encryption", "Functions", "HTTPClient", "LiveWorkloads",
-      "Mutants", "Node", "Operations", "Operator", "PostgresClient", "RedisClient", "RedisImport", "S3Client",
-      "SQLShell", "Schema", "Security", "Server", "SessionState", "Simulation", "Spatial", "Standby", "Subscriptions",
-      "Tokens", "UserScripts", "Values", logging, argumentParser,
+      "BackupFiles", "Backups", "CCommit", "CatalogChanges", "Encodings", "Encryption", "Functions", "HTTPClient",
+      "LiveWorkloads", "Mutants", "Node", "Operations", "Operator", "PostgresClient", "RedisClient", "RedisImport",
+      "S3Client", "SQLShell", "Schema", "Security", "Server", "SessionState", "Simulation", "Spatial", "Standby",
+      "Subscriptions", "Tokens", "UserScripts", "Values", logging, argumentParser,
     ],
     swiftSettings: cold,
     linkerSettings: [allocator, hugePages] + staticRuntime),

@@ -1,7 +1,8 @@
+import Encodings
 import Foundation
 import Server
 
-/// A file that an operator wrote: UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
+/// A file that an operator wrote, in UTF-8. A byte order mark is no part of its text.
 enum TextFile {
   static func read(_ path: String) throws(ConfigurationError) -> String {
     // By its descriptor, so that it may be a pipe.
@@ -13,15 +14,10 @@ enum TextFile {
     } catch {
       throw ConfigurationError("\(path) cannot be read; is it a directory?")
     }
-    if bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]),
-      let text = String(data: bytes, encoding: .utf16)
-    {
-      return text
-    }
     let lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
     if let wrong = lines.firstIndex(where: { String(validating: $0, as: UTF8.self) == nil }) {
       throw ConfigurationError("\(path), line \(wrong + 1): this is not UTF-8; save the file in that encoding")
     }
-    return String(decoding: bytes, as: UTF8.self)
+    return String(decoding: bytes.droppingByteOrderMark, as: UTF8.self)
   }
 }

@@ -9,9 +9,9 @@ package struct BackupKey: Codable, Sendable, Equatable, CustomStringConvertible 
   private let bytes: [UInt8]
   package var description: String { "(a key)" }
 
-  /// - Parameter text: 32 bytes as hexadecimal digits or in base 64. Blanks and a byte order mark do not count.
+  /// - Parameter text: 32 bytes as hexadecimal digits or in base 64. Blanks do not count.
   package init?(text: String) {
-    let digits = Array(text.filter { !$0.isWhitespace && $0 != "\u{feff}" })
+    let digits = Array(text.filter { !$0.isWhitespace })
     let values = digits.compactMap(\.hexDigitValue)
     if digits.count == 64, values.count == 64 {
       bytes = (0..<32).map { UInt8(values[2 * $0] << 4 | values[2 * $0 + 1]) }

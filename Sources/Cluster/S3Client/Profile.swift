@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 
 /// The settings of AWS's own tools: the environment's variables, and behind them one profile of the two files.
@@ -31,11 +32,11 @@ struct Profile {
   }
 
   private static func section(_ name: String, of text: String?) -> [String: String] {
-    let blanks = CharacterSet.whitespaces.union(["\u{feff}"])
+    let text = String(decoding: (text ?? "").utf8.droppingByteOrderMark, as: UTF8.self)
     var (values, isInside): ([String: String], Bool) = ([:], false)
-    for line in (text ?? "").split(whereSeparator: \.isNewline).map({ $0.trimmingCharacters(in: blanks) }) {
+    for line in text.split(whereSeparator: \.isNewline).map({ $0.trimmingCharacters(in: .whitespaces) }) {
       if line.hasPrefix("[") { isInside = line.dropFirst().prefix { $0 != "]" } == name }
-      let pair = line.split(separator: "=", maxSplits: 1).map { $0.trimmingCharacters(in: blanks) }
+      let pair = line.split(separator: "=", maxSplits: 1).map { $0.trimmingCharacters(in: .whitespaces) }
       if isInside, pair.count == 2 { values[pair[0].lowercased()] = pair[1] }
     }
     return values

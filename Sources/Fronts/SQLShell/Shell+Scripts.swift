@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 
 extension Shell {
@@ -33,14 +34,11 @@ extension Shell {
     while !wantsToQuit, connection != nil, var line = source.nextLine() {
       place = (source.name, source.lineNumber)
       if source.lineNumber == 1 {
-        if line.starts(with: "\u{feff}".utf8) { line.removeFirst(3) }
-        if line.starts(with: [0xff, 0xfe]) || line.starts(with: [0xfe, 0xff]) {
-          return "this is UTF-16; save it as UTF-8"
-        }
+        line = Array(line.droppingByteOrderMark)
         if line.starts(with: "PGDMP".utf8) { return "this is a dump in the custom format; restore it with pg_restore" }
       }
       // A statement would end there, and run without its rest.
-      if line.contains(0) { return "line \(source.lineNumber) has a NUL byte; a script is text, such as UTF-8" }
+      if line.contains(0) { return "line \(source.lineNumber) has a NUL byte, as UTF-16 has; save the script as UTF-8" }
       if line.last == UInt8(ascii: "\n") { line.removeLast() }
       run(line: line, of: source)
     }

@@ -1,3 +1,4 @@
+import Encodings
 import Passwords
 
 /// The 32 bytes that the operator keeps outside of the data directory. They encrypt only the key ring.
@@ -21,7 +22,7 @@ package struct OperatorKey: Sendable, Equatable {
     guard let text = Self.text(in: bytes) else {
       let ending = Array(bytes.dropFirst(Cipher.keyByteCount))
       guard bytes.count >= Cipher.keyByteCount, [[], [10], [13, 10]].contains(ending) else {
-        throw refusal("has \(bytes.count) bytes, and they are not ASCII text")
+        throw refusal("has \(bytes.count) bytes, and they are not ASCII text; save a file in UTF-16 as UTF-8")
       }
       secret = Array(bytes.prefix(Cipher.keyByteCount))
       return
@@ -42,11 +43,9 @@ package struct OperatorKey: Sendable, Equatable {
     }
   }
 
-  /// The characters of ASCII text in UTF-8, UTF-16 or UTF-32; nil for other bytes. One random key in 10¹³ looks like text.
+  /// Nil for bytes that are no ASCII text. One random key in 10¹³ looks like text.
   private static func text(in bytes: [UInt8]) -> [UInt8]? {
-    var text = bytes.filter { $0 != 0 }[...]
-    let marks: [[UInt8]] = [[0xef, 0xbb, 0xbf], [0xff, 0xfe], [0xfe, 0xff]]
-    if let mark = marks.first(where: { text.starts(with: $0) }) { text = text.dropFirst(mark.count) }
+    let text = bytes.droppingByteOrderMark
     return text.allSatisfy { isSpace($0) || (0x21...0x7e).contains($0) } ? Array(text) : nil
   }
 

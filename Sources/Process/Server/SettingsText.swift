@@ -9,7 +9,7 @@ package enum SettingsText {
   {
     let reader = YAMLReader(name: file)
     var mapping = try reader.document(in: text)?.mapping ?? [:]
-    var lines = text.trimmingPrefix("\u{feff}").split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    var lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     if lines.last == "" { lines.removeLast() }
     for (name, value) in added {
       let others = mapping.filter { $0.key.scalar?.string != name }.map { ($0.key, $0.value) }

@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 import Yams
 
@@ -77,11 +78,10 @@ package struct ChaosProfile: Sendable {
 
   package struct Mistake: Error, CustomStringConvertible { package var description: String }
 
-  /// Reads a YAML mapping, in UTF-8 or in UTF-16 with a byte order mark.
+  /// Reads a YAML mapping in UTF-8.
   package init(_ data: Data) throws(Mistake) {
-    let isUTF16 = data.starts(with: [0xff, 0xfe]) || data.starts(with: [0xfe, 0xff])
-    guard let text = String(data: data, encoding: isUTF16 ? .utf16 : .utf8) else {
-      throw Mistake(description: "the file is not in UTF-8")
+    guard let text = String(validating: data.droppingByteOrderMark, as: UTF8.self) else {
+      throw Mistake(description: "the file is not UTF-8; save it in that encoding")
     }
     let root: Node?
     do {

@@ -35,10 +35,9 @@ package struct ScriptFile {
 
   private static let backslash = UInt8(ascii: "\\")
 
-  /// The text may have a byte order mark, and any system's line ends.
+  /// The text may have any system's line ends.
   package init(_ text: String, named name: String) throws(ScriptError) {
-    var bytes = Array(text.utf8)
-    if bytes.starts(with: [0xef, 0xbb, 0xbf]) { bytes.removeFirst(3) }
+    let bytes = Array(text.utf8)
     let end: UInt8 = bytes.contains(0x0a) ? 0x0a : 0x0d
     self.name = name
     lines = bytes.split(separator: end, omittingEmptySubsequences: false).map { line in

@@ -24,7 +24,7 @@ struct HostRulesTests {
   @Test("The first rule that matches decides, however the file is saved")
   func matching() throws {
     let windows = Self.text.replacing("\n", with: "\r\n")
-    let files = [Data(Self.text.utf8), Data(("\u{feff}" + windows).utf8), try #require(windows.data(using: .utf16))]
+    let files = [Data(Self.text.utf8), Data(("\u{feff}" + windows).utf8)]
     let cases: [(String, String?, String, Bool, Int?)] = [
       ("all", "x", "10.1.2.3", true, 3), ("ann", "other db", "10.1.2.3", true, 4),
       ("clerk", "shop", "::ffff:10.1.0.9", true, 4),

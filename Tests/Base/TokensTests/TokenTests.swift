@@ -59,8 +59,7 @@ struct TokenTests {
   @Test("A file gives the same secret however an editor has saved it")
   func savedFiles() throws {
     let token = try KeyFile(secret.utf8).sign()
-    let wide: [UInt8] = (secret + "\r\n").utf8.flatMap { byte -> [UInt8] in [byte, 0] }
-    for bytes: [UInt8] in [Array("\(secret)\r\n\r\n".utf8), Array("\u{feff}\(secret)\n".utf8), [0xff, 0xfe] + wide] {
+    for bytes: [UInt8] in [Array("\(secret)\r\n\r\n".utf8), Array("\u{feff}\(secret)\n".utf8)] {
       #expect(try KeyFile(bytes).verifier().verify(token).role == "anon")
     }
   }
@@ -80,6 +79,13 @@ struct TokenTests {
   func badFiles(text: String, cause: String) throws {
     let error = #expect(throws: SecurityError.self) { try KeyFile(text.utf8).verifier() }
     #expect(error?.description.contains(cause) == true, "\(String(describing: error))")
+  }
+
+  @Test("A file in UTF-16 is refused")
+  func wideFile() throws {
+    let wide: [UInt8] = [0xff, 0xfe] + secret.utf8.flatMap { byte -> [UInt8] in [byte, 0] }
+    let error = #expect(throws: SecurityError.self) { try KeyFile(wide).verifier() }
+    #expect(error?.description.contains("is not UTF-8") == true)
   }
 
   @Test("Other users must not be able to read a secret")

@@ -17,9 +17,7 @@ struct KeyTests {
     ]
     var forms = [[], [10], [13, 10]].map { Self.secret + $0 }
     for text in texts.flatMap({ [$0, $0 + "\n", $0 + "\r\n", "\u{feff}\($0)\r\n\r\n"] }) {
-      for encoding in [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian] {
-        forms.append(Array(try #require(text.data(using: encoding))))
-      }
+      forms.append(Array(text.utf8))
     }
     let key = try OperatorKey(parsing: Self.secret, from: "")
     for form in forms { #expect(try OperatorKey(parsing: form, from: "") == key, "\(form)") }
@@ -33,6 +31,7 @@ struct KeyTests {
       (Array(Data(Self.secret[..<16]).base64EncodedData()), "16 bytes in Base64"),
       (Array("key: \(Self.hex)".utf8), "neither"), (Array("a passphrase, of 32 characters !".utf8), "neither"),
       (Array(Self.secret[..<31]), "has 31 bytes"), (Self.secret + [1], "has 33 bytes"),
+      ([0xff, 0xfe] + Self.hex.utf8.flatMap { byte -> [UInt8] in [byte, 0] }, "UTF-16"),
     ]
     for (bytes, cause) in cases {
       let message = refusal { try OperatorKey(parsing: bytes, from: "it") }

@@ -16,7 +16,7 @@ struct NodeConfigurationTests {
     let text = try String(contentsOf: file, encoding: .utf8)
     var defaults = NodeConfiguration()
     defaults.nodeIsGiven = true
-    for saved in [text, "\u{feff}" + text, text.replacing("\n", with: "\r\n")] { #expect(try load(saved) == defaults) }
+    for saved in [text, text.replacing("\n", with: "\r\n")] { #expect(try load(saved) == defaults) }
     for (name, _) in NodeConfiguration.flagHelp { #expect(text.contains("\n\(name): "), "\(name) is not explained") }
   }
 

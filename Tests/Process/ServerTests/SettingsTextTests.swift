@@ -6,7 +6,7 @@ struct SettingsTextTests {
   @Test(
     "keeps the other settings, however the file is written",
     arguments: [
-      "zone: a\r\nsql_port: 7\r\n", "zone: a\rsql_port: 7", "\u{feff}zone: a\nsql_port: 7\n",
+      "zone: a\r\nsql_port: 7\r\n", "zone: a\rsql_port: 7",
       "  zone: a\n  sql_port: 7\n",
       "sql_port: 7\nzone:\n  a\n", "\"zone\" : a\nsql_port: 7\n", "---\nsql_port: 7\n...\n",
       #"{"zone": "a", "sql_port": 7}"#,

@@ -182,7 +182,7 @@ struct EncryptedClusterTests {
     try cluster.node(1, "kill")
     try fillTrash()
     let file = path("key")
-    try String(repeating: "01", count: 32).write(toFile: file, atomically: false, encoding: .utf16)
+    try String(repeating: "01", count: 32).write(toFile: file, atomically: false, encoding: .utf8)
     var settings = ["encryption_key": file]
     let steps = ["file-copied", "file-replaced", "file-replaced", "all-rewritten"]
     func crash(at step: String, after action: (() throws -> Void)? = nil) throws {

@@ -31,9 +31,9 @@ struct ChaosTests {
     arguments: [
       "# five\r\nnodes: 5 # of them\r\nfaults: [kill, pause]\r\n", "nodes: 5\nfaults:\n  - kill\n  - pause",
       "---\n{nodes: '5', faults: [\"kill\",\n pause]}", "nodes: 5\rfaults: kill, pause\r",
-    ], [String.Encoding.utf8, .utf16LittleEndian])
-  func forms(text: String, encoding: String.Encoding) throws {
-    let profile = try ChaosProfile(try #require(("\u{feff}" + text).data(using: encoding)))
+    ])
+  func forms(text: String) throws {
+    let profile = try ChaosProfile(Data(("\u{feff}" + text).utf8))
     #expect(profile.nodes == 5 && profile.faults == [.kill, .pause])
   }
 

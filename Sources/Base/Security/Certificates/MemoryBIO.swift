@@ -1,12 +1,12 @@
 import CLibSSL
+import Encodings
 
 /// Bytes as OpenSSL reads and writes them.
 enum MemoryBIO {
   static func reading<Value>(_ bytes: [UInt8], _ body: (OpaquePointer?) -> Value) -> Value {
     let bio = BIO_new(BIO_s_mem())
     defer { BIO_free(bio) }
-    // Windows editors begin a file with a byte order mark.
-    let text = bytes.starts(with: [0xef, 0xbb, 0xbf]) ? Array(bytes.dropFirst(3)) : bytes
+    let text = Array(bytes.droppingByteOrderMark)
     BIO_write(bio, text, CInt(clamping: text.count))
     return body(bio)
   }

@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 
 /// Files of certificates, keys and passwords. They belong to the operator, and lie outside of the simulated disk.
@@ -51,19 +52,16 @@ package enum SecretFile {
     guard fsync(parent) == 0 else { throw failure(path, "written") }
   }
 
-  /// UTF-8, or UTF-16 with a byte order mark. Lines may end with CRLF.
+  /// The text is UTF-8, and its lines may end with CRLF.
   package static func lines(of bytes: [UInt8], from path: String) throws(SecurityError) -> [String] {
-    var text = String(validating: bytes, as: UTF8.self)
-    if bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]) {
-      text = String(data: Data(bytes), encoding: .utf16)
-    }
+    let text = String(validating: bytes.droppingByteOrderMark, as: UTF8.self)
     guard let scalars = text?.unicodeScalars, !scalars.contains("\0") else {
       throw SecurityError("\(path) is not UTF-8; save the file in that encoding")
     }
     guard !scalars.dropLast().contains("\r") || scalars.contains("\n") else {
       throw SecurityError("the lines of \(path) end with CR alone; save the file with LF or CRLF")
     }
-    return scalars.drop { $0 == "\u{feff}" }.split(separator: "\n", omittingEmptySubsequences: false).map {
+    return scalars.split(separator: "\n", omittingEmptySubsequences: false).map {
       String($0.last == "\r" ? $0.dropLast() : $0)
     }
   }

@@ -1,3 +1,4 @@
+import Encodings
 import Values
 
 /// The body of a write or a call. It reads the text of one object at a time, as a tree of the whole would take thirty times its size.
@@ -10,7 +11,7 @@ struct Payload {
   private static let namesMax = 1_600
 
   init(_ bytes: [UInt8], for shape: Shape, usesDefaults: Bool) throws(RestError) {
-    json = bytes.dropFirst(bytes.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0)
+    json = bytes.droppingByteOrderMark
     if json.isEmpty, shape.target.isFunction { json = Array("{}".utf8)[...] }
     guard let text = String(validating: json, as: UTF8.self) else {
       throw RestError(400, "PGRST102", "Empty or invalid json", details: "The body is not UTF-8.")

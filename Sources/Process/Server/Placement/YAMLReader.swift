@@ -13,8 +13,6 @@ struct YAMLReader {
 
   /// Nil for a file that has only comments.
   func document(in text: String) throws(ConfigurationError) -> Yams.Node? {
-    // libyaml would count a byte order mark as a column of the first line.
-    let text = String(text.unicodeScalars.trimmingPrefix(["\u{feff}"]))
     let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     // Text from a web page has them. YAML takes one for a letter, so `key: value` would become a single word.
     if let line = lines.firstIndex(where: { $0.prefix { !"#\"'".contains($0) }.contains(":\u{a0}") }) {
