@@ -210,7 +210,7 @@ let modules: [Target] = [
   module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Operations", "Schema", "Values"]),
 
   // SQL: from the text of a statement to its rows.
-  module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"], settings: compact),
+  module("SQL/Syntax", ["CPGQuery", "Coding", "Expressions", "Mutants", "Schema", "Values"], settings: compact),
   module(
     "SQL/SessionState",
     [
@@ -227,7 +227,8 @@ let modules: [Target] = [
       "SessionState", "Syntax", "Values",
     ], settings: compact),
   module(
-    "SQL/Optimizer", ["Expressions", "Keys", "Operations", "Plan", "Schema", "SessionState", "Syntax", "Values"],
+    "SQL/Optimizer",
+    ["Coding", "Expressions", "Keys", "Operations", "Plan", "Schema", "SessionState", "Syntax", "Values"],
     settings: compact),
   module(
     "SQL/Executor",
@@ -249,8 +250,8 @@ let modules: [Target] = [
   module(
     "SQL/SystemCatalog",
     [
-      "Binder", "CatalogChanges", "Encodings", "Expressions", "Histograms", "Keys", "Operations", "PlacementRules",
-      "Plan", "Schema", "SessionRegistry", "SessionState", "Syntax", "Values", "VectorIndex",
+      "Binder", "CatalogChanges", "Coding", "Encodings", "Expressions", "Histograms", "Keys", "Operations",
+      "PlacementRules", "Plan", "Schema", "SessionRegistry", "SessionState", "Syntax", "Values", "VectorIndex",
     ], settings: cold),
   module(
     "SQL/Definitions",
@@ -263,9 +264,9 @@ let modules: [Target] = [
   module(
     "SQL/SQL",
     [
-      "Binder", "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "KeyValueLayer",
-      "Keys", "MVCC", "Mutants", "Operations", "Optimizer", "Plan", "Routing", "Runtime", "Scheduling", "Schema",
-      "SessionRegistry", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
+      "Binder", "CatalogChanges", "Coding", "Definitions", "Encodings", "Executor", "Explain", "Expressions",
+      "KeyValueLayer", "Keys", "MVCC", "Mutants", "Operations", "Optimizer", "Plan", "Routing", "Runtime", "Scheduling",
+      "Schema", "SessionRegistry", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
     ]),
 
   // Cluster: a node without its fronts, backups, and streams of changes.
@@ -385,7 +386,7 @@ let modules: [Target] = [
     settings: cold),
 
   // Verification: simulated clusters, and workloads that check real ones.
-  module("Verification/Checkers", settings: compact),
+  module("Verification/Checkers", ["Coding"], settings: compact),
   module(
     "Verification/Simulation",
     [
@@ -433,7 +434,7 @@ let suites: [Target] = [
   suite("KeyValue/StorageTests", ["Keys", "Storage", "TestSupport"]),
   suite("KeyValue/WriteAheadLogTests", ["Runtime", "WriteAheadLog"]),
   suite("KeyValue/EncryptionTests", ["Encryption", "Keys", "Runtime", "Storage", "WriteAheadLog"]),
-  suite("KeyValue/TransportTests", ["Keys", "Runtime", "Transport"]),
+  suite("KeyValue/TransportTests", ["Coding", "Keys", "Runtime", "Transport"]),
   suite(
     "KeyValue/MVCCTests",
     [
@@ -489,14 +490,14 @@ let suites: [Target] = [
   suite(
     "Verification/SimulationTests",
     [
-      "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
-      "RedisWire", "Runtime", "Scheduling", "Schema", "SessionRegistry", "SessionState", "Simulation", "Tablet",
-      "TestSupport", "Traces", "Transport", "Values", logging,
+      "BackupFiles", "Backups", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node",
+      "Operations", "RedisWire", "Runtime", "Scheduling", "Schema", "SessionRegistry", "SessionState", "Simulation",
+      "Tablet", "TestSupport", "Traces", "Transport", "Values", logging,
     ]),
   suite("Verification/UserScriptsTests", ["Simulation", "UserScripts"]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
   suite(
-    "Product/ClusterTests", ["LiveWorkloads", "Mutants", "PostgresClient", "RedisClient", "TestSupport"],
+    "Product/ClusterTests", ["Coding", "LiveWorkloads", "Mutants", "PostgresClient", "RedisClient", "TestSupport"],
     exclude: [
       "terminal.py", "Clients/Statements", "Differential/Scripts", "Fixtures", "Isolation/Scripts",
       "Monitoring/alerts-test.yml", "Redis/Transcripts",

@@ -1,3 +1,4 @@
+import Coding
 import Glibc
 
 /// Document keys from `lower` up to but not including `upper`. Empty where `upper` is not greater.
@@ -77,11 +78,6 @@ extension [KeyRange] {
   /// How many lie wholly before a key.
   package func count(endingBy key: [UInt8]) -> Int {
     let ranges = span
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(key, ranges[middle].upper) { high = middle } else { low = middle + 1 }
-    }
-    return low
+    return binarySearch(in: 0..<count) { !KeyRange.isLess(key, ranges[$0].upper) }
   }
 }

@@ -1,3 +1,5 @@
+internal import Coding
+
 /// All periods of one zone: a list of past changes, then a yearly rule. Times are seconds since 2000-01-01 UTC.
 final class ZoneHistory: Sendable {
   /// Ascending.
@@ -48,12 +50,7 @@ final class ZoneHistory: Sendable {
   }
 
   private func changeCount(through time: Int) -> Int {
-    var (low, high) = (0, changes.count)
-    while low < high {
-      let middle = (low + high) / 2
-      if changes[middle] <= time { low = middle + 1 } else { high = middle }
-    }
-    return low
+    changes.partitionPoint { $0 <= time }
   }
 }
 

@@ -67,12 +67,8 @@ struct PackedRowLayout {
   @inline(__always)
   func index(ofColumn id: UInt16, among listedIDs: [UInt16]?) -> Int? {
     guard let listedIDs else { return id > 0 && Int(id) <= columnCount ? Int(id) - 1 : nil }
-    var (low, high) = (0, listedIDs.count)
-    while low < high {
-      let middle = (low + high) / 2
-      if listedIDs[middle] < id { low = middle + 1 } else { high = middle }
-    }
-    return low < listedIDs.count && listedIDs[low] == id ? low : nil
+    let place = listedIDs.partitionPoint { $0 < id }
+    return place < listedIDs.count && listedIDs[place] == id ? place : nil
   }
 
   @inline(__always)

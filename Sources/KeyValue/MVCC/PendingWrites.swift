@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Values
 
@@ -19,12 +20,8 @@ package struct PendingWrites {
   private func place(of documentKey: [UInt8]) -> Int? {
     guard isInOrder else { return places[documentKey] }
     guard let last = writes.last, !KeyRange.isLess(last.documentKey, documentKey) else { return nil }
-    var (lower, upper) = (0, writes.count - 1)
-    while lower < upper {
-      let middle = (lower + upper) / 2
-      if KeyRange.isLess(writes[middle].documentKey, documentKey) { lower = middle + 1 } else { upper = middle }
-    }
-    return writes[lower].documentKey == documentKey ? lower : nil
+    let place = binarySearch(in: 0..<writes.count - 1) { KeyRange.isLess(writes[$0].documentKey, documentKey) }
+    return writes[place].documentKey == documentKey ? place : nil
   }
 
   /// - Throws: 54000 if the mutation grows beyond its limits.

@@ -271,12 +271,8 @@ package struct TransactionOverlay: Sendable {
     var numbers: Set<Int> = []
     for run in runs {
       for range in ranges {
-        var (low, high) = (0, run.count)
-        while low < high {
-          let middle = (low + high) / 2
-          if KeyRange.isLess(run[middle], range.lower) { low = middle + 1 } else { high = middle }
-        }
-        for key in run[low...].prefix(while: range.contains) {
+        let place = run.partitionPoint { KeyRange.isLess($0, range.lower) }
+        for key in run[place...].prefix(while: range.contains) {
           if let number = latest[HashedKey(key)] { numbers.insert(number) }
         }
       }
@@ -409,12 +405,6 @@ package struct OverlayView: Sendable {
   }
 
   private func firstIndex(notBefore key: [UInt8]) -> Int {
-    var low = 0
-    var high = sorted.count
-    while low < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(sorted[middle].documentKey, key) { low = middle + 1 } else { high = middle }
-    }
-    return low
+    binarySearch(in: 0..<sorted.count) { KeyRange.isLess(sorted[$0].documentKey, key) }
   }
 }

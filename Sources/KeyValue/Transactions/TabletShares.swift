@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Operations
 import Schema
@@ -84,12 +85,7 @@ package struct TabletShares {
 extension [RelationPart] {
   /// The part that holds a document key: the last one that begins at or before it.
   func index(of key: [UInt8]) -> Int {
-    var (low, high) = (0, count)
-    while low + 1 < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(key, self[middle].range.lower) { high = middle } else { low = middle }
-    }
-    return low
+    binarySearch(in: 1..<Swift.max(1, count)) { !KeyRange.isLess(key, self[$0].range.lower) } - 1
   }
 }
 

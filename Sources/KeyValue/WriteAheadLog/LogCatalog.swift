@@ -1,3 +1,4 @@
+import Coding
 import DequeModule
 
 /// What the log holds and where: a pure state machine over records, the same for recovery and for the running log.
@@ -237,12 +238,7 @@ struct LogCatalog: Sendable {
   /// The run that holds an entry.
   func run(of number: UInt64, holding index: UInt64) -> Run? {
     guard let group = groups[number], let first = group.firstIndex, index >= first else { return nil }
-    var low = 0
-    var high = group.runs.count
-    while low < high {
-      let middle = (low + high) / 2
-      if group.runs[middle].lastIndex < index { low = middle + 1 } else { high = middle }
-    }
-    return low < group.runs.count ? group.runs[low] : nil
+    let place = binarySearch(in: 0..<group.runs.count) { group.runs[$0].lastIndex < index }
+    return place < group.runs.count ? group.runs[place] : nil
   }
 }

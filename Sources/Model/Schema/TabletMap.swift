@@ -1,3 +1,4 @@
+import Coding
 import Keys
 
 /// Which tablet has which keys: ranges in key order that cover the key space, so that each key has one tablet.
@@ -103,12 +104,7 @@ package struct TabletMap: Sendable {
 
   /// Of the last part that begins at or before a key; of the first one where none does.
   private func index(of key: [UInt8]) -> Int {
-    var (low, high) = (0, parts.count)
-    while low + 1 < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(key, parts[middle].range.lower) { high = middle } else { low = middle }
-    }
-    return low
+    binarySearch(in: 1..<max(1, parts.count)) { !KeyRange.isLess(key, parts[$0].range.lower) } - 1
   }
 }
 

@@ -1,3 +1,4 @@
+import Coding
 import Values
 
 /// A text as libpg_query gets it, and the way back from its offsets to those of the source.
@@ -112,11 +113,6 @@ struct LibraryText {
   }
 
   private func insertionCount(before offset: Int) -> Int {
-    var (low, high) = (0, insertions.count)
-    while low < high {
-      let middle = (low + high) / 2
-      if insertions[middle] < offset { low = middle + 1 } else { high = middle }
-    }
-    return low
+    insertions.partitionPoint { $0 < offset }
   }
 }

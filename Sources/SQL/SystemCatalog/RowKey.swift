@@ -1,3 +1,4 @@
+import Coding
 import Expressions
 import Keys
 import Plan
@@ -173,11 +174,7 @@ extension Datum {
 extension [TableID] {
   /// - Precondition: the list is ascending.
   fileprivate func containsSorted(_ id: TableID) -> Bool {
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if self[middle] < id { low = middle + 1 } else { high = middle }
-    }
-    return low < count && self[low] == id
+    let place = partitionPoint { $0 < id }
+    return place < count && self[place] == id
   }
 }

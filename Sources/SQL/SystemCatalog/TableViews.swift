@@ -1,6 +1,7 @@
 import Keys
 import Plan
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 
@@ -78,7 +79,8 @@ enum TableViews {
     let ofTables = (await input.registry.monitor?.load() ?? [:]).map {
       (names.catalog.tables[$0]?.indexedTable ?? $0, $1)
     }
-    return Dictionary(ofTables, uniquingKeysWith: +).sorted { $0.key < $1.key }.compactMap { id, load in
+    let loads: [TableID: RelationLoad] = Dictionary(ofTables, uniquingKeysWith: +)
+    return loads.sorted { $0.key < $1.key }.compactMap { id, load -> [Datum]? in
       names.catalog.tables[id].flatMap(names.columns).map {
         $0 + [.float8(load.scansPerSecond), .float8(load.rowsWrittenPerSecond)]
       }

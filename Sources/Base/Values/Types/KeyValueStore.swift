@@ -1,3 +1,5 @@
+internal import Coding
+
 /// A value of `hstore`: texts by keys, each key once.
 ///
 /// It is held in the binary format: the number of pairs, then each key and value behind its length, −1 for NULL. Shorter keys come
@@ -61,14 +63,9 @@ package struct KeyValueStore: Sendable {
   }
 
   private func entry(of key: UnsafeBufferPointer<UInt8>) -> Entry? {
-    var (low, high) = (0, entries.count)
-    while low < high {
-      let middle = (low + high) / 2
-      let order = withBytes(entries[middle].key) { JSONB.View.orderOfNames($0, key) }
-      if order == 0 { return entries[middle] }
-      if order < 0 { low = middle + 1 } else { high = middle }
-    }
-    return nil
+    func order(of entry: Entry) -> Int { withBytes(entry.key) { JSONB.View.orderOfNames($0, key) } }
+    let place = entries.partitionPoint { order(of: $0) < 0 }
+    return place < entries.count && order(of: entries[place]) == 0 ? entries[place] : nil
   }
 
   // MARK: - Bytes

@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import MVCC
 import SQL
@@ -41,12 +42,8 @@ final class Epoch {
   }
 
   func wantedLeaf(with key: [UInt8]) -> Leaf? {
-    var (low, high) = (0, wanted.count)
-    while low < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(key, wanted[middle].range.upper) { high = middle } else { low = middle + 1 }
-    }
-    return low < wanted.count && wanted[low].range.contains(key) ? wanted[low] : nil
+    let place = wanted.partitionPoint { !KeyRange.isLess(key, $0.range.upper) }
+    return place < wanted.count && wanted[place].range.contains(key) ? wanted[place] : nil
   }
 }
 

@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Values
 
@@ -40,13 +41,7 @@ final class ReadAhead: RowSource {
 
   /// Of the first row that is not before a document key.
   private func place(of key: Bytes, in table: KeyTable, from start: Int) throws -> Int {
-    var low = start
-    var high = rows.endIndex
-    while low < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(try table.documentKey(for: rows[middle]), key) { low = middle + 1 } else { high = middle }
-    }
-    return low
+    try rows[start...].partitionPoint { KeyRange.isLess(try table.documentKey(for: $0), key) }
   }
 
   // MARK: As the transaction

@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Values
 
@@ -127,13 +128,8 @@ struct Census: Sendable {
     for position in changed {
       let number = position >> Self.groupShift
       let buckets = groups[number]?.buckets ?? []
-      var low = 0
-      var high = buckets.count
-      while low + 1 < high {
-        let middle = (low + high) / 2
-        if buckets[middle].start <= position { low = middle } else { high = middle }
-      }
-      stale.insert(range(of: low, in: number))
+      let place = max(0, buckets.partitionPoint { $0.start <= position } - 1)
+      stale.insert(range(of: place, in: number))
     }
     for (number, group) in groups where !group.sum.holds(at: now) {
       for place in group.buckets.indices where !group.buckets[place].tally.holds(at: now) {

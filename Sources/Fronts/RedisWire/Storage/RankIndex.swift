@@ -101,13 +101,7 @@ struct RankIndex {
   }
 
   private static func place(of id: Bytes, in entries: [Entry]) -> Int {
-    var low = 0
-    var high = entries.count
-    while high - low > 1 {
-      let middle = (low + high) / 2
-      if id.lexicographicallyPrecedes(entries[middle].bound) { high = middle } else { low = middle }
-    }
-    return low
+    binarySearch(in: 1..<max(1, entries.count)) { !id.lexicographicallyPrecedes(entries[$0].bound) } - 1
   }
 
   // MARK: Loading

@@ -95,12 +95,7 @@ package struct SegmentKeys: Sendable {
         // Most ranges reach beyond the segment.
         if count == 0 || !isBefore(0) { return 0 }
         if isBefore(count - 1) { return count }
-        var (low, high) = (1, count - 1)
-        while low < high {
-          let middle = (low + high) / 2
-          if isBefore(middle) { low = middle + 1 } else { high = middle }
-        }
-        return low
+        return binarySearch(in: 1..<count - 1, isBefore: isBefore)
       }
     }
   }

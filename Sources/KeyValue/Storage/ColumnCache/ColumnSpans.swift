@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Mutants
 
@@ -177,15 +178,13 @@ struct ColumnSpans: Sendable {
   // MARK: The list
 
   private func index(around key: Swift.Span<UInt8>) -> Int? {
-    var (low, high) = (0, spans.count)
-    while low < high {
-      let middle = (low + high) / 2
-      let upper = spans[middle].range.upper
-      if key.isBefore(upper.span) { high = middle } else { low = middle + 1 }
+    let place = binarySearch(in: 0..<spans.count) {
+      let upper = spans[$0].range.upper
+      return !key.isBefore(upper.span)
     }
-    guard low < spans.count else { return nil }
-    let lower = spans[low].range.lower
-    return key.isBefore(lower.span) ? nil : low
+    guard place < spans.count else { return nil }
+    let lower = spans[place].range.lower
+    return key.isBefore(lower.span) ? nil : place
   }
 
   private func indexes(overlapping range: Range) -> Swift.Range<Int> {

@@ -1,3 +1,5 @@
+import Coding
+
 /// An ordered map from byte strings to byte strings: a sorted array of sorted chunks. A copy costs one array of
 /// references and shares every chunk until one side changes it, which makes snapshots cheap.
 struct SortedMap: Sendable {
@@ -102,19 +104,6 @@ struct SortedMap: Sendable {
   /// Calls `body` for each entry, in order.
   func forEach(_ body: (Entry) -> Void) {
     for chunk in chunks { chunk.forEach(body) }
-  }
-}
-
-extension Array {
-  /// The first index whose element does not satisfy `isLeft`; elements that do come first.
-  func partitionPoint(_ isLeft: (Element) -> Bool) -> Int {
-    var low = 0
-    var high = count
-    while low < high {
-      let middle = (low + high) / 2
-      if isLeft(self[middle]) { low = middle + 1 } else { high = middle }
-    }
-    return low
   }
 }
 

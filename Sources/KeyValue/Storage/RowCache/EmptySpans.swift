@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Mutants
 import Synchronization
@@ -166,15 +167,13 @@ extension EmptySpans.State {
   fileprivate typealias EmptySpan = EmptySpans.EmptySpan
 
   fileprivate func index(around key: Span<UInt8>) -> Int? {
-    var (low, high) = (0, spans.count)
-    while low < high {
-      let middle = (low + high) / 2
-      let upper = spans[middle].upper
-      if key.isBefore(upper.span) { high = middle } else { low = middle + 1 }
+    let place = binarySearch(in: 0..<spans.count) {
+      let upper = spans[$0].upper
+      return !key.isBefore(upper.span)
     }
-    guard low < spans.count else { return nil }
-    let lower = spans[low].lower
-    return key.isBefore(lower.span) ? nil : low
+    guard place < spans.count else { return nil }
+    let lower = spans[place].lower
+    return key.isBefore(lower.span) ? nil : place
   }
 
   fileprivate mutating func replace(_ range: Range<Int>, with new: [EmptySpan]) {

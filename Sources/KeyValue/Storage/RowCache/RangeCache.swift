@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Synchronization
 
@@ -16,15 +17,13 @@ final class RangeCache: Sendable {
     var newestTime = HybridTime.zero
 
     func range(around key: Span<UInt8>) -> KeyRange? {
-      var (low, high) = (0, ranges.count)
-      while low < high {
-        let middle = (low + high) / 2
-        let upper = ranges[middle].upper
-        if key.isBefore(upper.span) { high = middle } else { low = middle + 1 }
+      let place = binarySearch(in: 0..<ranges.count) {
+        let upper = ranges[$0].upper
+        return !key.isBefore(upper.span)
       }
-      guard low < ranges.count else { return nil }
-      let lower = ranges[low].lower
-      return key.isBefore(lower.span) ? nil : ranges[low]
+      guard place < ranges.count else { return nil }
+      let lower = ranges[place].lower
+      return key.isBefore(lower.span) ? nil : ranges[place]
     }
 
     mutating func cover(_ range: KeyRange) {

@@ -1,15 +1,11 @@
+import Coding
 import Keys
 
 extension RandomAccessCollection where Index == Int {
   /// A binary search among elements that ascend by their keys.
   /// - Returns: `endIndex` where all are before the key.
   func firstIndex(notBefore key: [UInt8], by keyOf: (Element) -> [UInt8]) -> Int {
-    var (low, high) = (startIndex, endIndex)
-    while low < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(keyOf(self[middle]), key) { low = middle + 1 } else { high = middle }
-    }
-    return low
+    partitionPoint { KeyRange.isLess(keyOf($0), key) }
   }
 }
 

@@ -1,3 +1,4 @@
+import Coding
 import Mutants
 import Values
 
@@ -56,14 +57,8 @@ package struct ScalarSet: Sendable {
   }
 
   private func hasRange(around value: UInt32) -> Bool {
-    var low = 0
-    var high = ranges.count
-    while low < high {
-      let middle = (low + high) / 2
-      if ranges[middle].contains(value) { return true }
-      if ranges[middle].upperBound < value { low = middle + 1 } else { high = middle }
-    }
-    return false
+    let place = ranges.partitionPoint { $0.upperBound < value }
+    return place < ranges.count && ranges[place].contains(value)
   }
 
   private func holds(_ scalar: Unicode.Scalar, _ letters: Letters) -> Bool {

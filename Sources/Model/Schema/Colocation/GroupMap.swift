@@ -1,3 +1,4 @@
+import Coding
 import Keys
 
 /// Which tablet has which keys of one colocation group. The parts of a member are computed: there may be hundreds of members.
@@ -49,12 +50,6 @@ struct GroupMap: Sendable {
 
   /// Of the last tablet that begins at or before a position; of the first one where none does.
   private func index(of position: [UInt8]) -> Int {
-    var low = 0
-    var high = tablets.count
-    while low + 1 < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(position, tablets[middle].span.lower) { high = middle } else { low = middle }
-    }
-    return low
+    binarySearch(in: 1..<max(1, tablets.count)) { !KeyRange.isLess(position, tablets[$0].span.lower) } - 1
   }
 }

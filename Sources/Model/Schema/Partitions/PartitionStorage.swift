@@ -87,12 +87,7 @@ package struct PartitionStorages: Sendable {
 extension [StorageID] {
   /// In a sorted list.
   package func count(before id: StorageID) -> Int {
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if self[middle].number < id.number { low = middle + 1 } else { high = middle }
-    }
-    return low
+    partitionPoint { $0.number < id.number }
   }
 }
 

@@ -1,4 +1,5 @@
 import Batches
+import Coding
 import Expressions
 import Values
 
@@ -166,14 +167,11 @@ final class MergeOperator: Operator {
   }
 
   private func insert(_ number: Int) {
-    var places = ready.indices
-    while !places.isEmpty {
-      let middle = (places.lowerBound + places.upperBound) / 2
-      let order = sorter.compare(head(number), head(ready[middle]))
-      let isBefore = order != 0 ? order < 0 : number < ready[middle]
-      places = isBefore ? middle + 1..<places.upperBound : places.lowerBound..<middle
+    let place = ready.partitionPoint { other in
+      let order = sorter.compare(head(number), head(other))
+      return order != 0 ? order > 0 : other <= number
     }
-    ready.insert(number, at: places.lowerBound)
+    ready.insert(number, at: place)
   }
 
   private func head(_ number: Int) -> Row { waiting[number][waiting[number].startIndex] }

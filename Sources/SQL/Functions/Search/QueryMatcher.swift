@@ -1,3 +1,4 @@
+import Coding
 import Expressions
 import Values
 
@@ -142,12 +143,7 @@ final class QueryMatcher {
 extension [HeldVector.Found] {
   /// Where the lexemes of an operand begin.
   fileprivate func start(ofOperand operand: Int) -> Int {
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if self[middle].operand < operand { low = middle + 1 } else { high = middle }
-    }
-    return low
+    partitionPoint { $0.operand < operand }
   }
 }
 

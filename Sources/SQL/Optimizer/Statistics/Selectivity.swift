@@ -1,3 +1,4 @@
+import Coding
 import Expressions
 import Plan
 import Schema
@@ -349,13 +350,13 @@ extension ColumnStatistics {
   }
 
   private func countOfBounds(below value: Datum) -> Int? {
-    var range = 0..<bounds.count
-    while !range.isEmpty {
-      let middle = (range.lowerBound + range.upperBound) / 2
-      guard let order = order(bounds[middle], value) else { return nil }
-      range = order < 0 ? middle + 1..<range.upperBound : range.lowerBound..<middle
+    var areComparable = true
+    let count = bounds.partitionPoint { bound in
+      let order = order(bound, value)
+      if order == nil { areComparable = false }
+      return order ?? 0 < 0
     }
-    return range.lowerBound
+    return areComparable ? count : nil
   }
 
   /// The part of the rows that have a smaller value.

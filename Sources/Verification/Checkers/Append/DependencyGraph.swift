@@ -1,3 +1,5 @@
+import Coding
+
 /// Who must come before whom, and why.
 struct DependencyGraph {
   /// Why one transaction comes before another.
@@ -102,7 +104,7 @@ struct DependencyGraph {
       for read in lists.externalReads where lists.happened[read.transaction] {
         guard let line = versions[read.key] else { continue }
         // The first version that the read does not have.
-        var next = line.partitioningIndex { $0.place >= read.count }
+        var next = line.partitionPoint { $0.place < read.count }
         if next > 0 {
           let last = line[next - 1]
           add(last.transaction, read.transaction, .writeRead(key: read.key, value: last.value))
@@ -147,17 +149,5 @@ struct DependencyGraph {
         for before in frontier { add(before, index, .realTime) }
       }
     }
-  }
-}
-
-extension Array {
-  /// The first place whose element satisfies `belongsInSecond`, in an array where all those stand behind the others.
-  func partitioningIndex(_ belongsInSecond: (Element) -> Bool) -> Int {
-    var (low, high) = (startIndex, endIndex)
-    while low < high {
-      let middle = low + (high - low) / 2
-      if belongsInSecond(self[middle]) { high = middle } else { low = middle + 1 }
-    }
-    return low
   }
 }

@@ -1,3 +1,5 @@
+import Coding
+
 /// W-CAUSAL ("comments"): rows are inserted one by one, each once and for ever. Whoever sees a row must see every row
 /// whose insert was acknowledged before that one's began: the second may have been caused by the first.
 package enum CausalReverseChecker {
@@ -30,12 +32,12 @@ package enum CausalReverseChecker {
   {
     var missing: [(key: Int64, insert: Int)] = []
     for range in snapshot.scanned {
-      let first = acknowledged.partitioningIndex { $0.key >= range.lowerBound }
+      let first = acknowledged.partitionPoint { $0.key < range.lowerBound }
       for (key, insert) in acknowledged[first...].prefix(while: { $0.key <= range.upperBound })
       where snapshot.reads[key] == nil { missing.append((key, insert)) }
     }
     for (key, value) in snapshot.reads where value == nil {
-      let place = acknowledged.partitioningIndex { $0.key >= key }
+      let place = acknowledged.partitionPoint { $0.key < key }
       if place < acknowledged.count, acknowledged[place].key == key { missing.append((key, acknowledged[place].value)) }
     }
     return missing.sorted { $0.key < $1.key }

@@ -1,3 +1,5 @@
+import Coding
+
 /// W-COUNT: each acknowledged addition to a counter counts once, each of unknown outcome once or never.
 ///
 /// A read lies between what was acknowledged before its transaction began and what anyone had asked for by its end;
@@ -58,7 +60,7 @@ package struct CounterChecker: Sendable {
     }
 
     func before(_ time: UInt64) -> (positive: Int64, negative: Int64) {
-      sums[amounts.partitioningIndex { $0.time >= time }]
+      sums[amounts.partitionPoint { $0.time < time }]
     }
   }
 }

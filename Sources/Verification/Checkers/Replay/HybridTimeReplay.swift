@@ -1,3 +1,5 @@
+import Coding
+
 /// I-REPLAY for transactions: replays what committed in the order of commit times and holds every read that says its
 /// read time against the rows as they were at that time.
 ///
@@ -108,7 +110,7 @@ private struct Run {
       checkNumber(read, key, value)
       checkFreshness(read, key)
     case .scan(let range, let seen, _):
-      let first = rows.keys.partitioningIndex { $0 >= range.lowerBound }
+      let first = rows.keys.partitionPoint { $0 < range.lowerBound }
       let stored = rows.keys[first...].prefix { $0 <= range.upperBound }
       for key in Set(stored).union(seen.keys).union(read.own.keys(in: range)).sorted() {
         checkNumber(read, key, seen[key])
@@ -215,7 +217,7 @@ private struct Run {
   private func change(in range: ClosedRange<Int64>, _ time: UInt64, _ commit: UInt64, _ index: Int)
     -> (key: Int64, version: VersionedRows.Version)?
   {
-    let first = rows.keys.partitioningIndex { $0 >= range.lowerBound }
+    let first = rows.keys.partitionPoint { $0 < range.lowerBound }
     for key in rows.keys[first...].prefix(while: { $0 <= range.upperBound }) {
       if let change = change(of: key, time, commit, index) { return change }
     }

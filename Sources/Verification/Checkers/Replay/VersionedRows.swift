@@ -1,3 +1,5 @@
+import Coding
+
 /// Every version that each row ever had, by commit time: what the committed transactions of a history leave behind.
 struct VersionedRows {
   struct Version {
@@ -63,7 +65,7 @@ struct VersionedRows {
   /// Where the version stands that a read at `time` finds, or nil for none. `excluded` has not happened.
   func place(of key: Int64, at time: UInt64, without excluded: Int? = nil) -> Int? {
     guard let versions = rows[key]?.versions else { return nil }
-    var place = versions.partitioningIndex { $0.time > time } - 1
+    var place = versions.partitionPoint { $0.time <= time } - 1
     while place >= 0, versions[place].transaction == excluded { place -= 1 }
     return place >= 0 ? place : nil
   }
@@ -81,14 +83,14 @@ struct VersionedRows {
   /// A version of another transaction that is known to be from after `start` and not after `end`.
   func version(of key: Int64, after start: UInt64, through end: UInt64, without excluded: Int) -> Version? {
     guard let versions = rows[key]?.versions else { return nil }
-    let first = versions.partitioningIndex { $0.time > start }
+    let first = versions.partitionPoint { $0.time <= start }
     return versions[first...].prefix { $0.time <= end }.first { $0.transaction != excluded && !$0.isFirstSight }
   }
 
   /// Whether a version newer than `time` was acknowledged before a transaction that begins at `start`.
   func hasAcknowledged(_ key: Int64, newerThan time: UInt64, before start: UInt64) -> Bool {
     guard let row = rows[key] else { return false }
-    let place = row.versions.partitioningIndex { $0.time > time }
+    let place = row.versions.partitionPoint { $0.time <= time }
     return place < row.acknowledgedFrom.count && row.acknowledgedFrom[place] < start
   }
 
@@ -99,7 +101,7 @@ struct VersionedRows {
   mutating func adopt(number: Int64, of key: Int64, at time: UInt64) -> Bool {
     guard let writer = rows[key]?.maybe[number]?.first else { return false }
     rows[key]?.maybe[number]?.removeFirst()
-    let place = rows[key]?.versions.partitioningIndex { $0.time > time } ?? 0
+    let place = rows[key]?.versions.partitionPoint { $0.time <= time } ?? 0
     rows[key]?.versions.insert(Version(time: time, transaction: writer, number: number, isFirstSight: true), at: place)
     rows[key]?.noteAcknowledgements(history)
     return true
@@ -127,7 +129,7 @@ struct VersionedRows {
     }
     let added = seen.count - known.count
     row.list.replaceSubrange(..<known.count, with: seen)
-    let place = row.versions.partitioningIndex { $0.time > time }
+    let place = row.versions.partitionPoint { $0.time <= time }
     for later in place..<row.versions.count { row.versions[later].listCount += added }
     row.versions.insert(Version(time: time, transaction: writer, listCount: seen.count, isFirstSight: true), at: place)
     for value in new { row.maybe[value] = nil }

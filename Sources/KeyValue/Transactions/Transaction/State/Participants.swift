@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Schema
 import Tablet
@@ -81,12 +82,7 @@ struct Participants {
 
   /// Where the tablet is, or belongs.
   private func place(for tablet: TabletID) -> Int {
-    var range = all.indices
-    while !range.isEmpty {
-      let middle = range.lowerBound + range.count / 2
-      range = all[middle].tablet.id < tablet ? middle + 1..<range.upperBound : range.lowerBound..<middle
-    }
-    return range.lowerBound
+    binarySearch(in: all.indices) { all[$0].tablet.id < tablet }
   }
 
   private func index(of tablet: TabletID) -> Int? {
