@@ -227,8 +227,7 @@ let modules: [Target] = [
       "SessionState", "Syntax", "Values",
     ], settings: compact),
   module(
-    "SQL/Optimizer",
-    ["Coding", "Expressions", "Keys", "Operations", "Plan", "Schema", "SessionState", "Syntax", "Values"],
+    "SQL/Optimizer", ["Coding", "Expressions", "Keys", "Plan", "Schema", "SessionState", "Syntax", "Values"],
     settings: compact),
   module(
     "SQL/Executor",
@@ -250,8 +249,8 @@ let modules: [Target] = [
   module(
     "SQL/SystemCatalog",
     [
-      "Binder", "CatalogChanges", "Coding", "Encodings", "Expressions", "Histograms", "Keys", "Operations",
-      "PlacementRules", "Plan", "Schema", "SessionRegistry", "SessionState", "Syntax", "Values", "VectorIndex",
+      "Binder", "Coding", "Encodings", "Expressions", "Histograms", "Keys", "Operations", "PlacementRules", "Plan",
+      "Schema", "SessionRegistry", "SessionState", "Syntax", "Values", "VectorIndex",
     ], settings: cold),
   module(
     "SQL/Definitions",
@@ -312,7 +311,7 @@ let modules: [Target] = [
   module(
     "Cluster/Cron",
     [
-      "CatalogChanges", "Keys", "Node", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState", "Transactions",
+      "Keys", "Node", "Operations", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState", "Transactions",
       "Upkeep", "Values",
     ],
     settings: cold),
@@ -338,9 +337,9 @@ let modules: [Target] = [
   module(
     "Fronts/WebAPI",
     [
-      "Binder", "CatalogChanges", "Changes", "Executor", "Expressions", "Keys", "Node", "Operations", "PostgresWire",
-      "RestQueries", "Runtime", "SQL", "Schema", "Security", "SessionRegistry", "SessionState", "Tokens",
-      "Transactions", "Values", nio, nioHTTP, nioWebSocket, deque,
+      "Binder", "Changes", "Executor", "Expressions", "Keys", "Node", "Operations", "PostgresWire", "RestQueries",
+      "Runtime", "SQL", "Schema", "Security", "SessionRegistry", "SessionState", "Tokens", "Transactions", "Values",
+      nio, nioHTTP, nioWebSocket, deque,
     ], settings: compact),
   module("Fronts/RedisFiles", settings: compact),
   module(
@@ -358,8 +357,8 @@ let modules: [Target] = [
   module(
     "Fronts/Subscriptions",
     [
-      "CatalogChanges", "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema",
-      "SessionRegistry", "SessionState", "Tablet", "Transactions", "Values", logging,
+      "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema", "SessionRegistry",
+      "SessionState", "Tablet", "Transactions", "Values", logging,
     ], settings: compact),
 
   // Process: settings, sockets and HTTP pages around a node.
@@ -406,10 +405,10 @@ let modules: [Target] = [
   .executableTarget(
     name: "apus",
     dependencies: [
-      "BackupFiles", "Backups", "CCommit", "CatalogChanges", "Encodings", "Encryption", "Functions", "HTTPClient",
-      "LiveWorkloads", "Mutants", "Node", "Operations", "Operator", "PostgresClient", "RedisClient", "RedisImport",
-      "S3Client", "SQLShell", "Schema", "Security", "Server", "SessionState", "Simulation", "Spatial", "Standby",
-      "Subscriptions", "Tokens", "UserScripts", "Values", logging, argumentParser,
+      "BackupFiles", "Backups", "CCommit", "Encodings", "Encryption", "Functions", "HTTPClient", "LiveWorkloads",
+      "Mutants", "Node", "Operations", "Operator", "PostgresClient", "RedisClient", "RedisImport", "S3Client",
+      "SQLShell", "Schema", "Security", "Server", "SessionState", "Simulation", "Spatial", "Standby", "Subscriptions",
+      "Tokens", "UserScripts", "Values", logging, argumentParser,
     ],
     swiftSettings: cold,
     linkerSettings: [allocator, hugePages] + staticRuntime),

@@ -1,6 +1,6 @@
 import ArgumentParser
-import CatalogChanges
 import Foundation
+import Operations
 import PostgresClient
 import Server
 

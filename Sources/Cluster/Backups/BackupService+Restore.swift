@@ -1,6 +1,6 @@
 import BackupFiles
-import CatalogChanges
 import Keys
+import Operations
 import PlacementRules
 import Schema
 import Transactions

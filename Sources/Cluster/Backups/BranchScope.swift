@@ -1,6 +1,6 @@
 import Catalog
-import CatalogChanges
 import Keys
+import Operations
 import Schema
 
 /// The objects of the catalog that a branch has to read: those of its origin, the shared ones, and all that have changed since its time.

@@ -1,8 +1,8 @@
 import Catalog
-import CatalogChanges
 import Keys
 import MVCC
 import Node
+import Operations
 import Schema
 import Transactions
 import Values

@@ -1,8 +1,8 @@
 import BackupFiles
 import Catalog
-import CatalogChanges
 import Keys
 import MVCC
+import Operations
 import Schema
 
 extension Manifest {

@@ -1,6 +1,7 @@
 import CatalogChanges
 import Coding
 import Keys
+import Operations
 import Schema
 import Synchronization
 import Values

@@ -1,6 +1,5 @@
 import Binder
 import Catalog
-import CatalogChanges
 import Keys
 import Node
 import Operations

@@ -1,7 +1,7 @@
 import Backups
-import CatalogChanges
 import Keys
 import MVCC
+import Operations
 import Schema
 import SessionState
 import SystemCatalog

@@ -1,4 +1,3 @@
-import CatalogChanges
 import Keys
 import Logging
 import Node

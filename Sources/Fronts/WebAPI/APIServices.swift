@@ -1,7 +1,7 @@
-import CatalogChanges
 import Executor
 import Keys
 import Node
+import Operations
 import PostgresWire
 import RestQueries
 import Runtime

@@ -1,4 +1,3 @@
-import CatalogChanges
 import Schema
 import Values
 

@@ -1,6 +1,7 @@
 import Binder
 import CatalogChanges
 import Keys
+import Operations
 import Runtime
 import Schema
 import SessionState

@@ -1,4 +1,3 @@
-import CatalogChanges
 import Coding
 import Executor
 import Keys

@@ -1,8 +1,8 @@
 import Catalog
-import CatalogChanges
 import Coding
 import Keys
 import MVCC
+import Operations
 import Schema
 import Values
 

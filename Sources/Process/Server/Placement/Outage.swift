@@ -1,4 +1,4 @@
-import CatalogChanges
+import Operations
 import PlacementRules
 import Schema
 import SessionState

@@ -1,5 +1,5 @@
-import CatalogChanges
 import Keys
+import Operations
 import PlacementRules
 import SQL
 import Schema

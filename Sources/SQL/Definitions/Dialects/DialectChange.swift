@@ -1,7 +1,7 @@
 import Binder
-import CatalogChanges
 import Expressions
 import Keys
+import Operations
 import Plan
 import Schema
 import SessionState

@@ -1,6 +1,6 @@
-import CatalogChanges
 import Expressions
 import Keys
+import Operations
 import Plan
 import Schema
 import SessionState

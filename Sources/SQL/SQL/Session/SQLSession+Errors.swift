@@ -1,4 +1,4 @@
-import CatalogChanges
+import Operations
 import Schema
 import Values
 

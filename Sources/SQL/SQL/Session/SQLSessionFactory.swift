@@ -1,4 +1,3 @@
-import CatalogChanges
 import Executor
 import Keys
 import Operations

@@ -1,6 +1,5 @@
 import BackupFiles
 import Backups
-import CatalogChanges
 import Expressions
 import Keys
 import Logging

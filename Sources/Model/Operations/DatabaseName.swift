@@ -1,3 +1,4 @@
+import CatalogChanges
 import Keys
 import Schema
 import Values
