@@ -270,9 +270,13 @@ let modules: [Target] = [
 
   // Cluster: a node without its fronts, backups, and streams of changes.
   module(
+    "Cluster/Migrations", ["Keys", "Runtime", "Schema", "Transactions", "Transport", "Values", logging],
+    settings: cold),
+  module(
     "Cluster/Node",
     [
-      "Catalog", "Coding", "Encryption", "Keys", "Mutants", "Operations", "PlacementRules", "Pushdown", "Raft",
+      "Catalog", "Coding", "Encryption", "Keys", "Migrations", "Mutants", "Operations", "PlacementRules", "Pushdown",
+      "Raft",
       "Runtime", "Scheduling", "Schema", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog",
       logging,
     ], settings: compact),

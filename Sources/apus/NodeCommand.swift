@@ -92,7 +92,7 @@ struct NodeCommand: ParsableCommand {
 
   struct Recommission: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Let a node that was drained have replicas again.", aliases: ["undrain"])
+      abstract: "Let a node that was drained have replicas again.")
     @Argument(help: "The node's number.") var node: UInt16
     @OptionGroup var server: ConnectionOptions
 

@@ -1,12 +1,11 @@
 /// Appends values to a growing byte array: little-endian fixed widths, LEB128 variable widths, length-prefixed bytes.
 public struct ByteWriter: Sendable {
   public var bytes: [UInt8]
-  /// Whether a `jsonb` is written in its binary form, and not as text. Every reader must know that form (`ClusterVersion.binaryJSON`).
-  public var writesBinaryJSON = false
-  /// Whether an error is written with its cause. Every reader must know that form (`ClusterVersion.errorCauses`).
-  public var writesErrorCauses = false
+  /// Whether a `jsonb` is written in its binary form, as in rows, and not as text, as in the catalog's records.
+  public let writesBinaryJSON: Bool
 
-  @inlinable public init(reservingCapacity capacity: Int = 0) {
+  @inlinable public init(reservingCapacity capacity: Int = 0, writesBinaryJSON: Bool = false) {
+    self.writesBinaryJSON = writesBinaryJSON
     bytes = []
     bytes.reserveCapacity(capacity)
   }

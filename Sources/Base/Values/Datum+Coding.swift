@@ -110,8 +110,8 @@ extension ByteWriter {
     write(error.state.code)
     write(error.message)
     let numbers = UInt8(error.position == nil ? 0 : 1) | (error.partition == nil ? 0 : 2)
-    write(writesErrorCauses ? numbers | 4 : numbers)
-    if writesErrorCauses { write(error.cause?.rawValue ?? 0) }
+    write(numbers | 4)
+    write(error.cause?.rawValue ?? 0)
     if let position = error.position { writeSigned(Int64(position)) }
     if let partition = error.partition { writeSigned(Int64(partition)) }
     for field in error.optionalTexts { writeOptional(field) { $0.write($1) } }
@@ -307,7 +307,7 @@ extension ByteReader {
     let numbers = try readByte()
     guard numbers < 8 else { throw .malformed(what: "fields of an error") }
     if numbers & 4 == 0 {
-      error.cause = error.causeInVersion13
+      error.cause = error.causeInText
     } else if case let number = try readByte(), number != 0 {
       guard let cause = SQLError.Cause(rawValue: number) else { throw .malformed(what: "cause of an error") }
       error.cause = cause

@@ -149,7 +149,7 @@ extension BackupService {
   }
 
   private func isOfLostHistory(_ backup: Manifest) async throws -> Bool {
-    guard backup.clusterVersion >= ClusterVersion.timelines else { return false }
+    guard backup.isInTimeline else { return false }
     return try await !node.timeline.contains(backup.name.time)
   }
 
@@ -158,7 +158,7 @@ extension BackupService {
     where isWanted: (TableDescriptor) -> Bool
   ) async throws -> Manifest {
     var manifest = Manifest(
-      name: name, lineage: node.lineage, clusterVersion: gateway.catalog.clusterVersion, database: order.database)
+      name: name, lineage: node.lineage, clusterVersion: node.clusterVersion, database: order.database)
     try await node.timeline.record(through: name.time)
     (manifest.catalog, manifest.isCatalogWhole) = try await gateway.exportCatalog(since: name.since, at: name.time)
     let catalog = try await node.catalog(asNewAs: name.time)

@@ -96,7 +96,6 @@ package final class BackupService: BackupPlane {
 
   func withJob<T>(_ kind: BackupWork.Kind = .backup, _ body: (Job) async throws -> T) async throws -> T {
     try await gateway.requireCurrentCatalog(deadline: nil)
-    guard gateway.catalog.clusterVersion >= ClusterVersion.backups else { throw SQLError.backupsNeedUpgrade }
     let job = Job(on: runtime)
     jobs.withLock { $0.append((job, kind, runtime.clock.wallMicroseconds())) }
     defer { jobs.withLock { $0.removeAll { $0.job === job } } }

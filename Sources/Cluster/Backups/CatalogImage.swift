@@ -14,6 +14,8 @@ package struct CatalogImage: Sendable {
   package let positions: [TableID: SequencePosition]
   /// When each object's definition was written.
   private(set) var changeTimes: [TableID: HybridTime] = [:]
+  /// Which formats the nodes have written.
+  private(set) var clusterVersion = ClusterVersion.initial
   /// The greatest id that a tablet has ever had.
   private(set) var newestTablet = TabletID.catalog
 
@@ -42,6 +44,7 @@ package struct CatalogImage: Sendable {
         case .statistics(let id, let found): statistics[id] = found
         case .node(let node): nodes[node.id] = node
         case .counters(let counters): newestTablet = TabletID(counters.tablet)
+        case .clusterVersion(let version): clusterVersion = version
         default: break
         }
       }

@@ -25,21 +25,20 @@ struct ConsumerPositions: Sendable {
     ) {
       // The question needs an answer also while the catalog takes no writes. The next record covers this time, too.
       let deadline = Deadline(nanoseconds: node.runtime.clock.monotonicNanoseconds() + Self.recordTimeoutNanoseconds)
-      _ = try? await node.timeline.record(through: time, deadline: deadline)
+      try? await node.timeline.record(through: time, deadline: deadline)
     }
     return StreamPosition(after: time)
   }
 
   /// The latest position up to this one that a consumer may keep although no commit lies there.
   func recorded(through position: StreamPosition) -> StreamPosition {
-    guard let timeline = node.timeline.current else { return position }
-    return timeline.latest(through: position.time).map { StreamPosition(after: $0) } ?? StreamPosition(0)
+    node.timeline.current.latest(through: position.time).map { StreamPosition(after: $0) } ?? StreamPosition(0)
   }
 
   /// - Throws: 55000 where a consumer has its position from a history that the cluster has lost.
   func requireOwn(_ position: StreamPosition, for slot: ReplicationSlot) async throws(SQLError) {
     // Positions from before the timeline's beginning were not recorded.
-    guard position.time > slot.confirmed.time, let first = node.timeline.current?.spans.first,
+    guard position.time > slot.confirmed.time, let first = node.timeline.current.spans.first,
       position.time > first.lowerBound
     else { return }
     try await node.timeline.record(through: try await node.gateway.timeForBackup())

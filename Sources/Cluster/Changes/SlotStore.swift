@@ -85,7 +85,6 @@ struct SlotStore: Sendable {
     try ReplicationSlot.requireValid(name: name)
     try OutputPlugins.require(plugin)
     try await node.gateway.requireCurrentCatalog(deadline: nil)
-    try node.gateway.catalog.requireUpgrade(for: "replication slots", to: ClusterVersion.changes)
     var slot = ReplicationSlot(
       name: name, plugin: plugin, database: try database(of: caller), isTemporary: isTemporary,
       confirmed: StreamPosition(after: try await node.gateway.timeForBackup()))

@@ -70,7 +70,7 @@ package final class SlotUpkeep: Sendable {
     var missed: Set<ReplicationSlot> = []
     for slot in await own() {
       // The slot is from before the upgrade that has brought the timeline.
-      if node.timeline.current?.spans.isEmpty == true { _ = try? await ConsumerPositions(node: node).now() }
+      if node.timeline.current.spans.isEmpty { _ = try? await ConsumerPositions(node: node).now() }
       if slot.isTemporary, await slots.owner(of: slot, registry) == nil { missed.insert(slot) }
       if slot.isOrphan(in: node.gateway.catalog) || missed.contains(slot) && ownerless.contains(slot) {
         _ = try? await slots.replace(slot.name) { $0 == slot ? nil : $0 }

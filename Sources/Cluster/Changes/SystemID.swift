@@ -25,7 +25,7 @@ package struct SystemID: Sendable {
 
   /// Has the catalog's leader store a drawn one, so that it outlives the first node.
   func keep() async {
-    guard node.identity.cluster.high == 0, stored == nil, node.gateway.catalog.clusterVersion >= ClusterVersion.steps,
+    guard node.identity.cluster.high == 0, stored == nil,
       await node.tablets.host(of: .catalog).isServing(.catalog), value != 0
     else { return }
     _ = try? await node.gateway.change(.note(.systemID, Array("\(value)".utf8)), deadline: nil)

@@ -1,6 +1,7 @@
 import Catalog
 import Coding
 import Keys
+import Migrations
 import Mutants
 import Operations
 import PlacementRules
@@ -51,9 +52,7 @@ final class ClusterServices: Sendable {
     let loop = service.loop
     transport.handle(NodeService.changeCatalog.rawValue, on: loop) { _, bytes, _ in
       let request = try await self.compute(isLong: bytes.count > 64 << 10) { try CatalogChangeRequest(decoding: bytes) }
-      return await self.change(request).encoded(clusterVersion: self.catalog.current.clusterVersion) {
-        $1.write(to: &$0)
-      }
+      return await self.change(request).encoded { $1.write(to: &$0) }
     }
     transport.handle(NodeService.takeSequence.rawValue, on: loop) { _, bytes, _ in
       await self.service.takeSequence(try SequenceRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
@@ -79,7 +78,7 @@ final class ClusterServices: Sendable {
       }
     }
     transport.handle(NodeService.status.rawValue, on: loop) { _, _, _ in
-      await self.ownStatus().encoded(withUse: self.catalog.current.clusterVersion >= ClusterVersion.colocation)
+      await self.ownStatus().encoded()
     }
   }
 
@@ -87,9 +86,9 @@ final class ClusterServices: Sendable {
   private func change(_ request: CatalogChangeRequest) async -> TabletAnswer<CatalogChangeOutcome> {
     if case .change(.upgrade(let version), _) = request.action {
       guard await tablets.host(of: .catalog).isServing(.catalog) else { return .notLeader(hint: nil) }
-      let status = UpgradeStatus(
-        clusterVersion: catalog.current.clusterVersion, members: members.nodes, transport: transport)
-      if let obstacle = status.obstacle(to: version) { return .failed(obstacle) }
+      let status = UpgradeStatus(of: catalog.current, members: members.nodes, transport: transport)
+      let needsAllMembers = !Migration.isStep(to: version, from: catalog.current, on: transport)
+      if needsAllMembers, let obstacle = status.obstacle(to: version) { return .failed(obstacle) }
     }
     let before = catalog.current
     let answer = await service.change(request)
@@ -99,7 +98,7 @@ final class ClusterServices: Sendable {
       case .settle: true
       case .commit, .rollBack, .abort: false
       }
-    if isSettled, case .done(let outcome) = answer, before.clusterVersion >= ClusterVersion.displacedTables {
+    if isSettled, case .done(let outcome) = answer {
       // All nodes hear that the wait for this version is over, so that their next writers need not ask.
       replica.displaced.noteSpread(of: outcome.version)
       let notice = AwaitCatalogRequest(version: outcome.version, awaitsWriters: false).encoded()
@@ -255,14 +254,13 @@ struct OwnStatus: Sendable {
   var damagedCount: Int
   var load: NodeLoad
 
-  /// - Parameter withUse: whether the users and the region of each replica follow at the end.
-  func encoded(withUse: Bool) -> [UInt8] {
+  func encoded() -> [UInt8] {
     var writer = ByteWriter()
     writer.writeVarint(catalogVersion)
     writer.writeArray(replicas) { $1.write(to: &$0) }
     writer.writeCount(damagedCount)
     writer.write(load)
-    for replica in withUse ? replicas : [] {
+    for replica in replicas {
       writer.writeArray(replica.load.users.hashes) { $0.writeFixed($1) }
       writer.writeOptional(replica.load.regionalOrigin) { $0.writeFixed($1.rawValue) }
     }
@@ -282,7 +280,7 @@ struct OwnStatus: Sendable {
     replicas = try reader.readArray(minimumSize: 8) { reader throws(CodingError) in try ReplicaStatus(from: &reader) }
     damagedCount = Int(clamping: try reader.readVarint())
     load = try reader.readNodeLoad()
-    for position in reader.isAtEnd ? 0..<0 : replicas.indices {
+    for position in replicas.indices {
       replicas[position].load.users = UserSample(
         hashes: try reader.readArray(minimumSize: 4) { reader throws(CodingError) in try reader.readFixed() })
       replicas[position].load.regionalOrigin = try reader.readOptional { reader throws(CodingError) in

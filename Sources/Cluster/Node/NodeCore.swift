@@ -2,6 +2,7 @@ import Catalog
 import Encryption
 import Keys
 import Logging
+import Migrations
 import Mutants
 import PlacementRules
 import Pushdown
@@ -89,7 +90,11 @@ package final class NodeCore: Sendable {
     let loop = runtime.loops[0]
     let folders = try FolderRecord(directory: configuration.dataDirectory, files: runtime.files)
     try identity.requireAgreement(with: configuration, heardOf: folders.nodes)
+    let isOld = identity.founders != nil && identity.format < configuration.versions.lowerBound
+    if isOld { try await requireNoOlderRelease(beside: identity, configuration, runtime: runtime) }
     try identity.openKeys(of: configuration, files: runtime.files)
+    // From here on the node writes what the earlier release cannot read.
+    if isOld { try identity.raiseFormat(to: configuration.versions.lowerBound, files: runtime.files) }
     if let keys = configuration.encryption {
       runtime.temporaryFiles = TemporaryFiles(runtime.files)
       logSettings.cipher = keys.fileKeys
@@ -122,6 +127,18 @@ package final class NodeCore: Sendable {
       logger: logger, fatal: fatal)
     try await core.run()
     return core
+  }
+
+  private static func requireNoOlderRelease(
+    beside file: NodeIdentityFile, _ configuration: NodeCoreConfiguration, runtime: Runtime
+  ) async throws {
+    let probe = VersionProbe(
+      as: file.identity, knowing: configuration.versions, runtime: runtime, settings: configuration.transport)
+    guard let node = await Migration.olderNode(among: configuration.members, asking: probe) else { return }
+    throw NodeStartError(
+      "node \(node.rawValue) runs an earlier release at a cluster version below \(configuration.versions.lowerBound), "
+        + "and this release cannot run beside it",
+      hint: "The data is unchanged. Stop all nodes, and then start them with this release.")
   }
 
   /// Before anything in the folder is read or written: a second process would ruin the log of the first.
@@ -325,6 +342,9 @@ package final class NodeCore: Sendable {
         self.runtime.loops[0].spawn { await gateway.trackHistory(while: { !self.stopped.withLock { $0 } }) }
         await self.catchUpWithCatalog(mayMissReplicas: mayMissReplicas)
         await self.beginAtNewestVersion()
+        await Migration.run(through: gateway, on: transport, loop: loop, logger: self.logger) {
+          !self.stopped.withLock { $0 }
+        }
         await self.register()
       } catch {
         self.fatal("\(error)")
@@ -471,7 +491,6 @@ package final class NodeCore: Sendable {
     while catalog.current.nodes.isEmpty, !stopped.withLock({ $0 }) {
       if let version = upgradeStatus.commonVersion {
         if version <= catalog.current.clusterVersion { return }
-        // A leader of an earlier release accepts no change until the nodes have registered.
         let soon = Deadline(nanoseconds: runtime.clock.monotonicNanoseconds() + 2_000_000_000)
         if (try? await gateway.change(.upgrade(to: version), deadline: soon)) != nil { return }
       }
@@ -482,8 +501,11 @@ package final class NodeCore: Sendable {
   /// Tells this cluster from every other one, also from one with the same id. Equal on all its nodes.
   package var lineage: UInt64 { folder.founders?.lineage ?? 0 }
 
+  /// Which formats this node writes. During a migration the catalog has an older version.
+  package var clusterVersion: UInt32 { max(catalog.current.clusterVersion, configuration.versions.lowerBound) }
+
   package var upgradeStatus: UpgradeStatus {
-    UpgradeStatus(clusterVersion: catalog.current.clusterVersion, members: members.nodes, transport: transport)
+    UpgradeStatus(of: catalog.current, members: members.nodes, transport: transport)
   }
 
   /// The most frames that the node has on its disk of another one's log; nil where it has heard nothing.
@@ -500,6 +522,7 @@ package final class NodeCore: Sendable {
     }
     if !hasCaughtUp.withLock({ $0 }) { return (false, "the catalog is catching up with the cluster") }
     if catalog.version == 0 { return (false, "a new cluster chooses its version when all members are heard") }
+    if catalog.clusterVersion < clusterVersion { return (false, "the data of an earlier release is being migrated") }
     if catalog.nodes[configuration.node] == nil { return (false, "the node is not registered") }
     return (true, "ready")
   }

@@ -9,10 +9,6 @@ extension NodeIdentityFile {
       guard isKeyGiven else { throw EncryptionError.missingKey(for: directory) }
     } else if isEncrypted {
       throw EncryptionError.missingRing(in: directory)
-    } else if isKeyGiven, founders != nil, format < ClusterVersion.encryption {
-      throw NodeStartError(
-        "\(directory) cannot be encrypted yet: its cluster is at version \(format), and may go back to a release without encryption",
-        hint: "Start the node without encryption_key, and run apus upgrade finalize first.")
     }
   }
 

@@ -26,14 +26,13 @@ package struct NodeIdentityFile: Sendable {
   package let members: [NodeID: Address]
   private let path: String
 
-  /// Reads the identity of a data folder, or gives a new one its own. A directory of an older format is marked with the
-  /// oldest of the cluster versions that this release knows, before anything in it changes.
+  /// Reads the identity of a data folder, or gives a new one its own.
   /// - Throws: `NodeStartError` where the folder belongs to another node, cluster or version.
   package static func open(
     directory: String, cluster: ClusterID, node: NodeID, members: [NodeID: Address],
     versions: ClosedRange<UInt32> = ClusterVersion.known, runtime: Runtime
   ) throws -> NodeIdentityFile {
-    guard var file = try read(from: directory, versions: versions, files: runtime.files) else {
+    guard let file = try read(from: directory, versions: versions, files: runtime.files) else {
       let leftovers = try runtime.files.list(directory).filter { $0 == "wal" || $0 == "tablets" }
       guard leftovers.isEmpty else {
         throw NodeStartError(
@@ -42,7 +41,7 @@ package struct NodeIdentityFile: Sendable {
       }
       let identity = NodeIdentity(cluster: cluster, node: node, incarnation: runtime.random.next() | 1)
       let file = NodeIdentityFile(
-        format: versions.lowerBound, identity: identity, members: members, path: "\(directory)/\(name)")
+        format: ClusterVersion.initial, identity: identity, members: members, path: "\(directory)/\(name)")
       try file.save(to: runtime.files)
       return file
     }
@@ -53,14 +52,13 @@ package struct NodeIdentityFile: Sendable {
           + "cluster \(cluster)",
         hint: "Give each node a data directory of its own.")
     }
-    try file.raiseFormat(to: versions.lowerBound, files: runtime.files)
     return file
   }
 
   /// What a data folder says of itself; nil for one that is new.
-  package static func read(from directory: String, versions: ClosedRange<UInt32>, files: any FileSystem) throws
-    -> NodeIdentityFile?
-  {
+  package static func read(
+    from directory: String, versions: ClosedRange<UInt32> = ClusterVersion.known, files: any FileSystem
+  ) throws -> NodeIdentityFile? {
     let path = "\(directory)/\(name)"
     guard files.exists(path) else { return nil }
     let bytes = try files.read(path)
@@ -138,7 +136,7 @@ package struct NodeIdentityFile: Sendable {
   }
 
   /// Durable when it returns; unchanged where it throws.
-  mutating func raiseFormat(to version: UInt32, files: any FileSystem) throws {
+  package mutating func raiseFormat(to version: UInt32, files: any FileSystem) throws {
     guard version > format else { return }
     var raised = self
     raised.format = version

@@ -15,18 +15,13 @@ package struct TimelineRecorder: Sendable {
   /// Why a recorded time is missing.
   package static let causeOfGap = "its disks were set back to an earlier state"
 
-  /// As this node's catalog has it; nil where the cluster version has none.
-  package var current: Timeline? { gateway.catalog.clusterVersion >= ClusterVersion.timelines ? replica.timeline : nil }
+  /// As this node's catalog has it.
+  package var current: Timeline { replica.timeline }
 
   /// - Parameter time: a current time of the cluster.
-  /// - Returns: false where the cluster version has no timeline.
-  @discardableResult
-  package func record(through time: HybridTime, deadline: Deadline? = nil) async throws(SQLError) -> Bool {
-    guard let current else { return false }
-    if !current.contains(time) {
-      _ = try await gateway.change(.note(.timeline, Timeline([min(start, time)...time]).encoded), deadline: deadline)
-    }
-    return true
+  package func record(through time: HybridTime, deadline: Deadline? = nil) async throws(SQLError) {
+    if current.contains(time) { return }
+    _ = try await gateway.change(.note(.timeline, Timeline([min(start, time)...time]).encoded), deadline: deadline)
   }
 
   /// Whether any node has recorded a time.

@@ -1,4 +1,5 @@
 import Keys
+import Schema
 import Transport
 import Values
 
@@ -15,8 +16,8 @@ package struct UpgradeStatus: Codable, Sendable {
   package var clusterVersion: UInt32
   package var nodes: [Member]
 
-  init(clusterVersion: UInt32, members: [NodeID], transport: Transport) {
-    self.clusterVersion = clusterVersion
+  init(of catalog: CatalogSnapshot, members: [NodeID], transport: Transport) {
+    clusterVersion = catalog.clusterVersion
     let peers = transport.peerStatus().filter(\.value.isConnected)
     nodes = members.map { node in
       let versions = node == transport.identity.node ? transport.versions : peers[node]?.versions

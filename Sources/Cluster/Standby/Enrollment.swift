@@ -24,7 +24,7 @@ struct Enrollment {
     self.source.lineage = other.lineage
     guard other.lineage != node.lineage else { throw SQLError.refusal("a cluster cannot follow itself") }
     guard !other.isStandby else { throw SQLError.refusal("the source is a standby itself", hint: "Name its primary.") }
-    guard other.clusterVersion <= gateway.catalog.clusterVersion else { throw SQLError.sourceIsNewer }
+    try other.requireFollowable(by: node)
   }
 
   /// - Parameter fork: of `giveWay`.
@@ -96,7 +96,7 @@ struct Enrollment {
     let time = HybridTime(rawValue: takeover.sourceTime)
     guard try await node.timeline.contains(time) else {
       throw SQLError.historyIsGone(
-        "Either \(TimelineRecorder.causeOfGap), or its cluster version was below \(ClusterVersion.timelines) then.")
+        "Either \(TimelineRecorder.causeOfGap), or a release before 0.3.0 ran it then.")
     }
     let slot = StandbySlot(of: other.lineage, on: node)
     guard try await slot.holdsHistory(from: time) else {
@@ -131,7 +131,8 @@ struct Enrollment {
     var asked = source
     asked.recordedTime = time
     do {
-      return try await asked.introduce().clusterVersion < ClusterVersion.timelines
+      _ = try await asked.introduce()
+      return false
     } catch let error as SQLError where error.cause == .anotherHistory {
       return true
     }

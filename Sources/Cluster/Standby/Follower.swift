@@ -110,13 +110,11 @@ struct Follower {
     let since = position.time.map(HybridTime.init)
     position.asked = node.clock.latest().microseconds
     let window = try await source.window(since: since)
-    // The source was set back to a release that has no timeline.
-    if position.isRecorded == true, !window.isRecorded { throw SQLError.anotherHistory }
+    try window.requireFollowable(by: node)
     position.time = window.end.rawValue
-    position.isRecorded = window.isRecorded ? true : nil
+    position.isRecorded = true
     // The source may be set back while the standby reads this window.
     source.recordedTime = position.recordedTime
-    guard window.clusterVersion <= gateway.catalog.clusterVersion else { throw SQLError.sourceIsNewer }
 
     let before = known.source?.image
     var (after, positions) = (known.source, try Self.positions(in: window))
@@ -191,11 +189,5 @@ struct Follower {
 
   private func change(_ change: StandbyChange) async throws {
     _ = try await gateway.change(.standby(change), deadline: nil)
-  }
-}
-
-extension SQLError {
-  static var sourceIsNewer: SQLError {
-    .refusal("the source has a later cluster version than the standby", hint: "Upgrade the standby, and finalize that.")
   }
 }

@@ -1,6 +1,7 @@
 import BackupFiles
 import Coding
 import Keys
+import Node
 import Schema
 import Values
 
@@ -25,7 +26,7 @@ struct SourceRequest: Sendable {
   /// Nil for any cluster.
   var source: UInt64?
   var question: Question
-  /// A time that the source has recorded in its timeline for this standby. Earlier releases ignore it.
+  /// A time that the source has recorded in its timeline for this standby.
   var recordedTime: HybridTime?
 
   /// Begins each request. The JSON of a command begins otherwise.
@@ -78,8 +79,28 @@ extension SourceRequest {
   }
 }
 
+/// An answer in which the source names its cluster version.
+protocol VersionedAnswer {
+  var clusterVersion: UInt32 { get }
+}
+
+extension VersionedAnswer {
+  /// - Throws: 55000 where the standby or its source has to be upgraded first.
+  func requireFollowable(by standby: NodeCore) throws(SQLError) {
+    guard clusterVersion <= standby.clusterVersion else {
+      throw .refusal(
+        "the source has a later cluster version than the standby", hint: "Upgrade the standby, and finalize that.")
+    }
+    guard clusterVersion >= ClusterVersion.oldest else {
+      throw .refusal(
+        "the source is at cluster version \(clusterVersion), which this release does not follow",
+        hint: "Stop all nodes of the source, and start them with this release.")
+    }
+  }
+}
+
 /// JSON. Times are raw hybrid times.
-struct Introduction: Codable, Sendable {
+struct Introduction: Codable, Sendable, VersionedAnswer {
   var lineage: UInt64
   var clusterVersion: UInt32
   var isStandby: Bool
@@ -107,7 +128,7 @@ struct Takeover: Codable, Sendable, Equatable {
 }
 
 /// An interval of the source's time. It ends after every commit that a client was told of.
-struct Window: Sendable {
+struct Window: Sendable, VersionedAnswer {
   var end: HybridTime
   var clusterVersion: UInt32
   /// The greatest id of an object that the source has allocated.
@@ -115,8 +136,6 @@ struct Window: Sendable {
   /// The versions of the catalog's definitions in it, as a `VersionRun`; or all definitions as of its end.
   var catalog: [UInt8]
   var isCatalogWhole: Bool
-  /// Whether the source's timeline has its end. Earlier releases neither send nor read this.
-  var isRecorded = false
 
   var encoded: [UInt8] {
     var writer = ByteWriter()
@@ -125,7 +144,8 @@ struct Window: Sendable {
     writer.writeFixed(lastID)
     writer.write(catalog)
     writer.write(isCatalogWhole)
-    if isRecorded { writer.write(isRecorded) }
+    // The source's timeline has the window's end. Standbys of the last release read this.
+    writer.write(true)
     return writer.bytes
   }
 }
@@ -136,7 +156,6 @@ extension Window {
     self.init(
       end: HybridTime(rawValue: try reader.readFixed()), clusterVersion: try reader.readFixed(),
       lastID: try reader.readFixed(), catalog: try reader.readBytes(), isCatalogWhole: try reader.readBool())
-    if !reader.isAtEnd { isRecorded = try reader.readBool() }
   }
 }
 

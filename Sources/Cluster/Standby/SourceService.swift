@@ -73,9 +73,10 @@ final class SourceService: Sendable {
     }
     let (run, isWhole) = try await gateway.exportCatalog(since: since, at: end)
     let catalog = run.isEmpty ? gateway.catalog : try await node.catalog(asNewAs: end)
+    try await node.timeline.record(through: end)
     return Window(
       end: end, clusterVersion: catalog.clusterVersion, lastID: catalog.drawn.table, catalog: run,
-      isCatalogWhole: isWhole, isRecorded: try await node.timeline.record(through: end))
+      isCatalogWhole: isWhole)
   }
 
   // MARK: Rows

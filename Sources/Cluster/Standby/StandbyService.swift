@@ -111,7 +111,6 @@ package final class StandbyService: StandbyPlane {
 
   private func requireCatalog() async throws(SQLError) {
     try await node.gateway.requireCurrentCatalog(deadline: nil)
-    try node.gateway.catalog.requireVersionOfStandbys()
   }
 
   // MARK: The follower

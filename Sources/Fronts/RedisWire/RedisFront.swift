@@ -71,8 +71,7 @@ package final class RedisFront: Sendable {
 
   /// The tables of the numbered databases from before cluster version 14. One that a user has distributed stays as it is.
   @Sendable package static func untaggedTables(in catalog: CatalogSnapshot) -> [TableDescriptor] {
-    guard catalog.clusterVersion >= ClusterVersion.hashTags else { return [] }
-    return (0..<RedisLimits.databaseCount).compactMap { database in
+    (0..<RedisLimits.databaseCount).compactMap { database in
       guard let relation = catalog.table(schema: KeyTable.schema(of: database), name: KeyTable.name),
         !relation.primaryKey.hashesTags, relation.keyLayout.distributionColumn == nil
       else { return nil }
@@ -116,7 +115,6 @@ package final class RedisFront: Sendable {
   package func track(
     _ command: [String], cache: (RedisReply) -> Void, invalidate: @escaping @Sendable ([String]?) -> Void
   ) async throws {
-    guard services.plane.catalog.hasRedisVersion14 else { return cache(CommandError.needsVersion14.reply) }
     var caller = Caller.superuser
     caller.cache = ClientCache(TrackingOptions(), on: dispatchers[0].loop, services) { _ in
       true

@@ -28,9 +28,7 @@ struct AdoptedGroups {
     for copy: TableDescriptor, of table: TableDescriptor?, in plan: inout CatalogPlanner.Plan,
     counters: inout CatalogCounters
   ) throws(SQLError) -> StorageID? {
-    guard planner.catalog.clusterVersion >= ClusterVersion.groupTablets, let old = order.originals[copy.id],
-      old.storage.group != nil || order.convertsGroups
-    else { return nil }
+    guard let old = order.originals[copy.id], old.storage.group != nil || order.convertsGroups else { return nil }
     let group =
       if let table {
         table.isColocated(with: copy) || old.storage.group != nil && table.tablespace == copy.tablespace

@@ -8,7 +8,6 @@ import Values
 /// Takes in the objects of a restore or a branch, with new, empty storage.
 extension CatalogPlanner {
   func adopt(_ adoption: Adoption, counters: inout CatalogCounters) throws(SQLError) -> Plan {
-    guard catalog.clusterVersion >= ClusterVersion.backups else { throw .backupsNeedUpgrade }
     let ids = adoption.addingPartitionIndexes(to: drawIDs(for: adoption, counters: &counters))
     let renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
     var plan = Plan()

@@ -12,7 +12,6 @@ extension CatalogPlanner {
     case .hash, .range: return nil
     case .like(let id): return catalog.tables[id].flatMap { $0.tablespace == new.tablespace ? $0.storage.group : nil }
     case .group(let count):
-      guard catalog.clusterVersion >= ClusterVersion.groupTablets else { return nil }
       let hashes = KeyHash.evenBounds(count: try tabletCount(count)).map { Int($0) }
       return try foundGroup(splitAt: hashes, in: new.tablespace, &plan, counters: &counters)
     }

@@ -20,7 +20,6 @@ extension CatalogPlanner {
     try addKeys(of: object, to: &table, in: &plan, counters: &counters)
     table.version += 1
     plan.put(table)
-    guard catalog.storesEnabledObjects else { return }
     if let parent = partition.parent.flatMap({ catalog.tables[$0] }), passesOnMark(parent, of: table) {
       object.skipsForeignKeys = true
     }
@@ -178,7 +177,7 @@ extension CatalogPlanner {
     table.readableFrom = time
     for position in table.indexes.indices { table.indexes[position].readableFrom = time }
     // With other storage it is retired whole.
-    guard base.storage == table.storage, catalog.clusterVersion >= ClusterVersion.applications else { return }
+    guard base.storage == table.storage else { return }
     plan.puts.append(.retired(RetiredRelation(base, losing: number, until: time, in: catalog)))
   }
 

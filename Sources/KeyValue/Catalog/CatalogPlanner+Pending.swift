@@ -120,7 +120,7 @@ extension CatalogPlanner {
   private func cause(of change: CatalogChange) -> PendingTable.State.Cause {
     switch change.unwrapped {
     case .truncate(_, isLoad: true): .load
-    case .createTable where catalog.clusterVersion >= ClusterVersion.notedCreations: .creation
+    case .createTable: .creation
     default: .change
     }
   }

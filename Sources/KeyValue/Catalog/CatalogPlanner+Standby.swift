@@ -11,7 +11,6 @@ extension CatalogPlanner {
     var plan: Plan
     switch change {
     case .begin:
-      try catalog.requireVersionOfStandbys()
       if catalog.isStandby { return Plan() }
       plan = try addPositionTable(counters: &counters)
     case _ where !catalog.isStandby: throw SQLError(.objectNotInPrerequisiteState, "this cluster is not a standby")

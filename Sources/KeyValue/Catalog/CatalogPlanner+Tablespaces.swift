@@ -22,14 +22,8 @@ extension CatalogPlanner {
       return plan
     }
     if new == known { return plan }
-    if new.backupDestination != nil, catalog.clusterVersion < ClusterVersion.backups { throw .backupsNeedUpgrade }
-    if catalog.clusterVersion < ClusterVersion.exportedShares,
-      new.options.contains(where: { $0.name == TablespaceDescriptor.sharesOption })
-    {
-      throw SQLError(
-        .objectNotInPrerequisiteState,
-        "\(TablespaceDescriptor.sharesOption) needs cluster version \(ClusterVersion.exportedShares)",
-        hint: "Upgrade all nodes, then run apus upgrade finalize.")
+    if new.options.contains(where: { $0.name == TablespaceDescriptor.sharesOption }) {
+      try catalog.require(.exportedShares, for: "tablespaces with \(TablespaceDescriptor.sharesOption)")
     }
     if known == nil, new.id != TablespaceDescriptor.clusterID { counters.table += 1 }
     if let obstacle = VoterChoice(rule: new.rule, nodes: catalog.placementNodes).impossibility {

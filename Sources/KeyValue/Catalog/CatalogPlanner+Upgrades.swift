@@ -1,6 +1,6 @@
 extension CatalogPlanner {
   /// The cluster version never falls: nodes may have written what an earlier release cannot read. The leader's node has checked
-  /// that all members know the new one.
+  /// that the members know the new one.
   func upgrade(to version: UInt32) -> Plan {
     version > catalog.clusterVersion ? Plan(puts: [.clusterVersion(version)]) : Plan()
   }

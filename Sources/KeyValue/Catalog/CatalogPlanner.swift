@@ -55,9 +55,7 @@ package struct CatalogPlanner: Sendable {
       for index in puts.indices {
         guard case .table(var table) = puts[index] else { continue }
         table.numberParts(after: &counters.table)
-        if catalog.clusterVersion >= ClusterVersion.partPlaces, let earlier = catalog.tables[table.id] {
-          table.keepPartPlaces(of: earlier)
-        }
+        if let earlier = catalog.tables[table.id] { table.keepPartPlaces(of: earlier) }
         puts[index] = .table(table)
       }
     }

@@ -19,7 +19,7 @@ package struct DocumentWrite: Hashable, Sendable {
   }
 
   /// Takes the place of an earlier write of its transaction. The first write that ends a row decides its fate.
-  /// - Parameter tellsDeletes: false below cluster version 12, where a row cannot say that it follows a deleted one.
+  /// - Parameter tellsDeletes: whether the row may say that it follows a deleted one.
   package mutating func replace(_ earlier: DocumentWrite, tellsDeletes: Bool) {
     if earlier.fate == .moved || earlier.fate == .deleted && tellsDeletes { fate = earlier.fate }
   }

@@ -23,7 +23,6 @@ package struct Rekeyer: Sendable {
 
   private var targets: [StorageID: Target] = [:]
   private let renumbering: Renumbering
-  private let clusterVersion: UInt32
 
   /// - Parameters:
   ///   - catalog: has the copies, under their new ids.
@@ -33,7 +32,6 @@ package struct Rekeyer: Sendable {
   ) throws(SQLError) {
     let keepsIDs = !renumbersValues || ids.allSatisfy { $0 == $1 }
     renumbering = Renumbering { keepsIDs ? $0 : ids[TableID($0)]?.rawValue ?? $0 }
-    clusterVersion = catalog.clusterVersion
     let objectIDs = ObjectIDValues(catalog: catalog)
     for old in relations {
       guard let new = ids[old.id].flatMap(catalog.anyTable), new.columns.count == old.columns.count else {
@@ -154,7 +152,7 @@ package struct Rekeyer: Sendable {
     }
     if !tie.isEmpty || target.changesKeys { key = try target.relation.documentKey(for: values) }
     row.removeAll(keepingCapacity: true)
-    try target.codecs.new.encode(values, into: &row, clusterVersion: clusterVersion)
+    try target.codecs.new.encode(values, into: &row)
   }
 }
 

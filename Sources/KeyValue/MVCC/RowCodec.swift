@@ -68,21 +68,18 @@ package final class RowCodec: Sendable {
   // MARK: - Packing
 
   /// Appends the packed row; after an error a part of it.
-  /// - Parameter clusterVersion: says which forms of values all nodes read. Equal rows have equal bytes under one version.
   /// - Throws: `internal_error` if the row has not the table's shape; 54000 beyond 1 GiB.
-  package func encode(
-    _ row: Row, into bytes: inout [UInt8], clusterVersion: UInt32 = ClusterVersion.initial
-  ) throws(SQLError) {
+  package func encode(_ row: Row, into bytes: inout [UInt8]) throws(SQLError) {
     guard row.count == types.count else {
       throw SQLError(.internalError, "a row of \(row.count) values does not fit table \"\(table.name)\"")
     }
     if hasPartitions, case .int2(let number) = row[table.primaryKey.columns[0].column],
       let own = table.partitionStorages[number]
     {
-      return try codec(of: own.id).encode(row, into: &bytes, clusterVersion: clusterVersion)
+      return try codec(of: own.id).encode(row, into: &bytes)
     }
     // The values are written in their place if their ends take a byte each, and moved otherwise.
-    var writer = ByteWriter(clusterVersion: clusterVersion)
+    var writer = ByteWriter(writesBinaryJSON: true)
     swap(&writer.bytes, &bytes)
     defer { swap(&writer.bytes, &bytes) }
     if writer.bytes.capacity == 0 { writer.bytes.reserveCapacity(header.count + Self.likelyByteCount(of: row)) }

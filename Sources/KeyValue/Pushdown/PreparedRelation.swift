@@ -43,8 +43,8 @@ final class PreparedRelation: RelationEvaluator {
     switch mutation.mutation {
     case .insert(let rows, .fail): try run.insert(rows, skipsTaken: false, firstKey: firstKey)
     case .insert(let rows, .doNothing): try run.insert(rows, skipsTaken: true, firstKey: firstKey)
-    case .insert(let rows, .update(let assignments, let filter)):
-      try run.put(rows, assigning: assignments, where: filter)
+    case .insert(_, .update):
+      throw .statement(SQLError(.internalError, "a tablet does not resolve the conflicts of an insert"))
     case .update(let selection, let filter, let assignments): try run.update(selection, filter: filter, assignments)
     case .delete(let selection, let filter): try run.delete(selection, filter: filter)
     }

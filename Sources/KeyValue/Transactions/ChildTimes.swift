@@ -25,9 +25,6 @@ extension CatalogSnapshot {
   func detaching(_ children: [TableID]) -> CatalogSnapshot {
     var tables = tables
     for id in children { tables[id]?.traits.parents = [] }
-    return CatalogSnapshot(
-      version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics, isBalancing: isBalancing, clusterVersion: clusterVersion,
-      revisions: revisions, incomplete: incomplete)
+    return with(tables)
   }
 }

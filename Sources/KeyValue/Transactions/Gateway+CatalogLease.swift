@@ -87,9 +87,8 @@ extension Gateway {
 
   /// Without an answer, writers wait until all earlier leases are over.
   private func askWhetherSpread(_ version: UInt64) async {
-    let awaitsWriters = catalog.clusterVersion < ClusterVersion.displacedTables
     let deadline = Deadline(nanoseconds: router.now + CatalogLease.duration)
-    guard (try? await ask(.settle(version, awaitsWriters: awaitsWriters), deadline: deadline)) != nil else { return }
+    guard (try? await ask(.settle(version, awaitsWriters: false), deadline: deadline)) != nil else { return }
     services.displaced.noteSpread(of: version)
   }
 

@@ -49,8 +49,7 @@ extension Gateway {
     let others = await askOthers(.historyHolds) { reader throws(CodingError) in
       let node = NodeID(try reader.readNarrow())
       let holds = try reader.readArray { reader throws(CodingError) in try HistoryHold(from: &reader, of: node) }
-      // A node of an earlier release says nothing of its disk.
-      return (node, (holds: holds, isCramped: reader.isAtEnd ? false : try reader.readBool()))
+      return (node, (holds: holds, isCramped: try reader.readBool()))
     }
     let own = (holds: ownHolds(), isCramped: router.tablets.hosts[0].isCramped)
     return Dictionary(others + [(router.node, own)]) { first, _ in first }

@@ -12,7 +12,7 @@ extension Gateway {
 
   package func indexShares(of table: TableDescriptor) async -> [NodeID: [KeyRange]] {
     let catalog = catalog
-    guard catalog.clusterVersion >= ClusterVersion.indexShares,
+    guard
       catalog.statistics(of: table)?.rowCount ?? 0 >= Self.sharedRowsMin
         || router.runtime.faults.perturb("build a small index at the leaders")
     else { return [:] }

@@ -15,7 +15,7 @@ extension Gateway {
 
   fileprivate func request(for read: LeaderRead) -> LeaderRequest {
     var request = LeaderRequest(read)
-    if read.readsOtherTablets, case let catalog = catalog, catalog.clusterVersion >= ClusterVersion.nodeReads {
+    if read.readsOtherTablets {
       request.reach = LeaderRequest.Reach(catalogVersion: catalog.version, transactions: [:])
     }
     return request
@@ -41,7 +41,6 @@ extension Gateway {
   ) async throws(SQLError) -> LeaderOutcome {
     let (read, catalog) = (request.read, catalog)
     guard let members = catalog.tablets[read.tablet]?.members else { return .declined }
-    let maySend = catalog.clusterVersion >= ClusterVersion.leaderReads
     let answer: TabletAnswer<LeaderAnswer>
     if request.transaction == nil, catalog.isGlobal(read.tablet) {
       // This node has a read lease, and the leader may be far away.
@@ -51,7 +50,7 @@ extension Gateway {
       answer = try await router.ask(read.tablet, members: members, deadline: deadline) {
         node, timeout in
         if node == router.node { return .answer(await router.tablets.run(request)) }
-        guard maySend, let plan = read.plan.encoded else { return .answer(.moved) }
+        guard let plan = read.plan.encoded else { return .answer(.moved) }
         return await send(request, plan, to: node, timeout: timeout)
       }
     }
@@ -118,12 +117,12 @@ extension Gateway {
       guard let request = try? self.request(decoding: bytes) else { return nil }
       let answer = self.router.tablets.runAtOnce(request, from: origin)
       if case .notReady = answer { return nil }
-      return RemoteLeaderRequest.encoded(answer.map { $0 }, clusterVersion: self.catalog.clusterVersion)
+      return RemoteLeaderRequest.encoded(answer.map { $0 })
     }
     router.transport.handle(NodeService.leaderRead.rawValue, on: router.loop, atOnce: atOnce) { origin, bytes, _ in
       guard let request = try self.request(decoding: bytes) else { return RemoteLeaderRequest.encoded(.done(nil)) }
       let answer = await self.router.tablets.run(request, from: origin)
-      return RemoteLeaderRequest.encoded(answer.map { $0 }, clusterVersion: self.catalog.clusterVersion)
+      return RemoteLeaderRequest.encoded(answer.map { $0 })
     }
   }
 

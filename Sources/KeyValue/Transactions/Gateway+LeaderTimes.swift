@@ -46,7 +46,7 @@ extension Gateway {
 
   /// The requests by the node that is taken to lead their tablets. One message asks for all of a share.
   private func shares(of requests: [SnapshotTimeRequest], in catalog: CatalogSnapshot) -> [[SnapshotTimeRequest]] {
-    guard requests.count > 1, catalog.clusterVersion >= ClusterVersion.colocation else { return requests.map { [$0] } }
+    guard requests.count > 1 else { return requests.map { [$0] } }
     return Dictionary(grouping: requests) { likelyLeader(of: $0.tablet, in: catalog) }.values
       .sorted { $0[0].tablet < $1[0].tablet }
   }

@@ -236,7 +236,6 @@ struct TableUsersRequest: Sendable {
   /// Transactions that have nothing in the tables yet are to wait for the claimant. With a question for the locks of queries, it
   /// claims the tables of that question.
   var isClaim = false
-  /// Nodes of cluster version 13 do not read it.
   var locks: LockQuestion?
 
   func encoded() -> [UInt8] {

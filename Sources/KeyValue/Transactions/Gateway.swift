@@ -135,16 +135,13 @@ package final class Gateway: DataPlane, Sendable {
     guard let route = WriteRoute(write, in: catalog), let tablet = catalog.tablets[route.tablet],
       isWritable(route.table.id, by: nil)
     else { return nil }
-    var payload = route.payload
     if !route.standsAlone {
-      guard catalog.clusterVersion >= ClusterVersion.writePrograms, route.fitsWhole,
-        route.uses.allSatisfy({ isWritable($0.relation.id, by: nil) }),
+      guard route.fitsWhole, route.uses.allSatisfy({ isWritable($0.relation.id, by: nil) }),
         !router.runtime.faults.perturb("carry out a statement in steps")
       else { return nil }
-    } else if case .rows(let mutation) = payload, catalog.clusterVersion < ClusterVersion.blindWrites {
-      payload = .rows(sendable(mutation, of: route.table))
     }
-    switch try await router.mutate(tablet, payload, whole: route.standsAlone ? nil : route.whole, deadline: deadline) {
+    let whole = route.standsAlone ? nil : route.whole
+    switch try await router.mutate(tablet, route.payload, whole: whole, deadline: deadline) {
     case .done(let answer): return answer.result
     // Too much for one entry of the log: a transaction stages it in pieces. Or it waits long for a lock: a transaction
     // waits as long as `lock_timeout` says, and the deadlock search sees it. Or the leader has declined.
@@ -161,10 +158,9 @@ package final class Gateway: DataPlane, Sendable {
     router.tablets.acceptPrograms(decodedBy: decoder)
   }
 
-  /// A mutation in a form that all nodes know, and with steps where a slot wants them.
+  /// The mutation with steps where a slot wants them.
   func sendable(_ mutation: TableMutation, of relation: TableDescriptor) -> TableMutation {
-    let catalog = catalog
-    var sent = catalog.clusterVersion < ClusterVersion.blindWrites ? mutation.forVersion11(of: relation) : mutation
+    var sent = mutation
     sent.recordsSteps = catalog.recordsSteps(of: relation)
     return sent
   }

@@ -56,7 +56,7 @@ final class PartService: Sendable {
     let router = gateway.router
     router.transport.handle(NodeService.queryPart.rawValue, on: router.loop) { _, bytes, _ in
       let answer = await self.answer(try Self.request(decoding: bytes), through: gateway)
-      return answer.encoded(clusterVersion: gateway.catalog.clusterVersion) { writer, found in
+      return answer.encoded { writer, found in
         writer.writeOptional(found) { writer, found in
           writer.write(found.rows)
           writer.write(found.counts)

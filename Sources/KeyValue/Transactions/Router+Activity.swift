@@ -7,7 +7,6 @@ extension Router {
   /// Asks once. Says no to everything where the node does not answer, or does not lead the tablet.
   func activity(of tablet: TabletID, at leader: NodeID) async -> LeaderActivity {
     if leader == node { return await tablets.host(of: tablet).activity(of: tablet) }
-    guard catalog.current.clusterVersion >= ClusterVersion.admission else { return LeaderActivity() }
     var writer = ByteWriter()
     writer.writeVarint(tablet.rawValue)
     let result = await remote(leader, .leaderActivity, writer.bytes, timeout: settings.attemptNanoseconds) {

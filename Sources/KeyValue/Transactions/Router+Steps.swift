@@ -37,10 +37,9 @@ extension Router {
 
   /// The places of the steps that travel together. A step without a known leader on another node is alone.
   private func groups(of all: [AddressedStep]) -> [(leader: NodeID?, places: [Int])] {
-    let joins = catalog.current.clusterVersion >= ClusterVersion.bindingPrepares
     var groups: [(leader: NodeID?, places: [Int])] = []
     for (place, step) in all.enumerated() {
-      let leader = joins ? knownLeader(of: step.request.tablet) : nil
+      let leader = knownLeader(of: step.request.tablet)
       if let leader, leader != node, let known = groups.firstIndex(where: { $0.leader == leader }) {
         groups[known].places.append(place)
       } else {

@@ -276,7 +276,7 @@ package final class Router: Sendable {
   }
 
   private func origin(of pass: AdmissionPass?, at node: NodeID) -> CallOrigin {
-    guard let pass, catalog.current.clusterVersion >= ClusterVersion.admission else { return .unknown }
+    guard let pass else { return .unknown }
     return CallOrigin(database: pass.database, rank: pass.rank(at: node.rawValue))
   }
 
@@ -319,7 +319,7 @@ package final class Router: Sendable {
     let isLong = request.searchedSelection.map { $0.isRange || !request.payload.isCheap } ?? false
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<MutateAnswer> = { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).mutate(request)) }
-      let bytes = request.encoded(clusterVersion: self.catalog.current.clusterVersion)
+      let bytes = request.encoded()
       return await self.remote(node, leading: tablet.id, .mutate, bytes, timeout: timeout) {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readMutateAnswer() }
       }

@@ -102,7 +102,7 @@ package struct Fanout: Sendable {
 
   /// For a message that is not sent to a node, since there is no connection to it.
   package func noteMissed(_ service: UInt8, on topics: Set<[UInt8]>, by node: NodeID, at time: UInt64? = nil) {
-    guard !topics.isEmpty, transport.versions.current >= ClusterVersion.messageGaps else { return }
+    guard !topics.isEmpty, transport.versions.isOpen(.messageGaps) else { return }
     let time = time ?? clock.monotonicNanoseconds()
     change(Stream(node: node, service: service)) { unreported in
       for topic in topics.sorted(by: { $0.lexicographicallyPrecedes($1) }) {

@@ -19,6 +19,9 @@ package struct Introduction: Hashable, Sendable {
   /// introduction, with the progress that was heard of before.
   static let olderCopy: UInt8 = 1
 
+  /// How the refusal of another protocol begins, in every release.
+  static let otherProtocol = "protocol versions"
+
   package var oldestVersion = ProtocolVersion.oldest
   package var newestVersion = ProtocolVersion.newest
   package var identity: NodeIdentity
@@ -75,7 +78,7 @@ package struct Introduction: Hashable, Sendable {
   /// Why the sender of this introduction must not be talked to; nil if it may.
   package func objection(from own: NodeIdentity) -> String? {
     if oldestVersion > ProtocolVersion.newest || newestVersion < ProtocolVersion.oldest {
-      return "protocol versions \(oldestVersion)...\(newestVersion) are not spoken here"
+      return "\(Self.otherProtocol) \(oldestVersion)...\(newestVersion) are not spoken here"
         + " (\(ProtocolVersion.oldest)...\(ProtocolVersion.newest))"
     }
     if identity.cluster != own.cluster {

@@ -11,12 +11,23 @@ package final class JoinCall: @unchecked Sendable {
     package var description: String
   }
 
-  private var waiter: CheckedContinuation<Result<[UInt8], NoAnswer>, Never>?
+  private var waiter: CheckedContinuation<Result<Frame, NoAnswer>, Never>?
 
   package static func send(
     _ request: [UInt8], over connection: any Connection, on loop: any Loop, clock: any Clock,
     timeoutNanoseconds: UInt64 = 60_000_000_000
   ) async throws(NoAnswer) -> [UInt8] {
+    let answer = try await exchange(
+      Frame(kind: .join, time: .zero, payload: request), over: connection, on: loop, clock: clock,
+      timeoutNanoseconds: timeoutNanoseconds)
+    guard answer.kind == .response else { throw NoAnswer(description: "a \(answer.kind) in place of an answer") }
+    return answer.payload
+  }
+
+  /// Sends one frame, and closes the connection behind the first one that comes back.
+  static func exchange(
+    _ request: Frame, over connection: any Connection, on loop: any Loop, clock: any Clock, timeoutNanoseconds: UInt64
+  ) async throws(NoAnswer) -> Frame {
     try await withCheckedContinuation { waiter in
       loop.execute {
         let (call, stream) = (JoinCall(), FrameStream(connection, loop: loop, clock: clock))
@@ -24,13 +35,13 @@ package final class JoinCall: @unchecked Sendable {
         let timeout = loop.schedule(after: timeoutNanoseconds) { stream.close(because: "no answer in time") }
         stream.admitPayloads(upTo: 1 << 20)
         stream.start { frame in
-          if frame.kind == .response { call.waiter.take()?.resume(returning: .success(frame.payload)) }
-          stream.close(because: "a \(frame.kind) in place of an answer")
+          call.waiter.take()?.resume(returning: .success(frame))
+          stream.close(because: "the request is answered")
         } onEnd: { reason in
           timeout.cancel()
           call.waiter.take()?.resume(returning: .failure(NoAnswer(description: reason)))
         }
-        stream.send(Frame(kind: .join, time: .zero, payload: request))
+        stream.send(request)
       }
     }.get()
   }

@@ -16,8 +16,20 @@ package struct NodeVersions: Hashable, Sendable {
     self.current = current ?? known.lowerBound
   }
 
+  /// Whether all nodes can read what lies behind a gate.
+  func isOpen(_ gate: ClusterVersion.Gate) -> Bool { current >= gate.version }
+
+  /// Whether this node runs an earlier release than the other one, at a cluster version which that one would migrate.
+  package func isTooOld(for other: NodeVersions) -> Bool {
+    known.lowerBound < other.known.lowerBound && max(current, other.current) < other.known.lowerBound
+  }
+
   /// Why this node cannot work in a cluster with the other one; nil if it can. The other one may only be behind.
   func obstacle(beside other: NodeVersions) -> String? {
+    if isTooOld(for: other) {
+      return "runs an earlier release at a cluster version below \(other.known.lowerBound): stop all nodes, and then "
+        + "start them with the later release"
+    }
     guard other.current > known.upperBound else { return nil }
     return "runs a release that knows cluster versions up to \(known.upperBound), and the cluster is at version "
       + "\(other.current): start it with a later release"

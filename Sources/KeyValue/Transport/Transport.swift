@@ -203,8 +203,8 @@ package final class Transport: @unchecked Sendable {
   }
 
   private func add(_ context: TraceContext, to call: OutgoingCall) {
-    guard call.node != core.identity.node, versions.current >= ClusterVersion.traces else { return }
-    let hasState = !context.state.text.isEmpty && versions.current >= ClusterVersion.traceStates
+    guard call.node != core.identity.node else { return }
+    let hasState = !context.state.text.isEmpty
     let prefix = hasState ? context.bytesWithState : context.bytes
     guard prefix.count + call.payload.count <= core.settings.payloadBytesMax else { return }
     call.payload = prefix + call.payload

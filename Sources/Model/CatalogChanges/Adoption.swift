@@ -26,15 +26,15 @@ package struct Adoption: Sendable {
 package enum BackupNote: UInt8, Sendable {
   case schedule = 1
   case status = 2
-  /// The source of a standby, with its secrets. This one and the next two need `ClusterVersion.standby`.
+  /// The source of a standby, with its secrets.
   case source = 3
   /// Why the last attempt to follow it has failed.
   case sourceFailure = 4
   /// Where the cluster has last taken over from its source.
   case takeover = 5
-  /// When the cluster has run. A change adds its span to the stored ones. It needs `ClusterVersion.timelines`.
+  /// When the cluster has run. A change adds its span to the stored ones.
   case timeline = 6
-  /// That of a cluster without an id of its own, in decimal. It needs `ClusterVersion.steps`.
+  /// That of a cluster without an id of its own, in decimal.
   case systemID = 9
 }
 
@@ -88,14 +88,6 @@ extension ByteReader {
     adoption.defersPlacement = try readBool()
     adoption.linked = try readArray { reader throws(CodingError) in try reader.readKeyRange() }
     return adoption
-  }
-}
-
-extension SQLError {
-  package static var backupsNeedUpgrade: SQLError {
-    SQLError(
-      .objectNotInPrerequisiteState, "backups and branches need cluster version \(ClusterVersion.backups)",
-      hint: "Upgrade all nodes, then run apus upgrade finalize.")
   }
 }
 

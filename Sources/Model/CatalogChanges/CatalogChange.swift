@@ -147,10 +147,10 @@ package struct NewTable: Sendable {
     case hash(tabletCount: Int?)
     /// Split at these keys (encoded document keys without the table id), sorted, each once; none means one tablet.
     case range(splits: [[UInt8]])
-    /// The bounds of that relation's tablets, and their nodes where the rule allows these. Needs `ClusterVersion.colocation`.
+    /// The bounds of that relation's tablets, and their nodes where the rule allows these.
     /// Where that relation lies in the tablets of a colocation group, these very tablets.
     case like(TableID)
-    /// As `hash`, in the tablets of a new colocation group; for an index, in those of its table. Needs `ClusterVersion.groupTablets`.
+    /// As `hash`, in the tablets of a new colocation group; for an index, in those of its table.
     case group(tabletCount: Int?)
   }
 

@@ -36,15 +36,6 @@ package enum StandbyChange: Sendable {
   }
 }
 
-extension CatalogSnapshot {
-  package func requireVersionOfStandbys() throws(SQLError) {
-    guard clusterVersion < ClusterVersion.standby else { return }
-    throw SQLError(
-      .objectNotInPrerequisiteState, "standby clusters need cluster version \(ClusterVersion.standby)",
-      hint: "Upgrade all nodes, then run apus upgrade finalize.")
-  }
-}
-
 extension SQLError {
   package static var writeOnStandby: SQLError { SQLError("25006", "cannot write to a standby cluster") }
 }

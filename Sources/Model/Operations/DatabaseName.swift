@@ -65,11 +65,7 @@ package struct DatabaseName: Hashable, Sendable {
     other.name = ""
     tables[other.id] = other
     tables.past = catalog.past
-    return CatalogSnapshot(
-      version: catalog.version, tables: tables, tablets: catalog.tablets, nodes: catalog.nodes,
-      tablespaces: catalog.tablespaces, pending: catalog.pending, retired: catalog.retired, drawn: catalog.drawn,
-      statistics: catalog.statistics, clusterVersion: catalog.clusterVersion, revisions: catalog.revisions,
-      incomplete: catalog.incomplete)
+    return catalog.with(tables)
   }
 
   /// An object under its plain name; nil for one that the database's sessions do not see.

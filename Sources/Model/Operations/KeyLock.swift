@@ -80,7 +80,7 @@ package struct LockedRow: Sendable {
     self.init(row, at: own, version: version)
   }
 
-  /// Whether it is the version that the command has read before. Below cluster version 12 only the values tell.
+  /// Whether it is the version that the command has read before.
   package func isStill(_ read: some Sequence<Datum>) -> Bool {
     version == .seen && row.elementsEqual(read) { $0.isIdentical(to: $1) }
   }

@@ -70,14 +70,14 @@ package struct TableMutation: Sendable {
   /// As `RowLocking.followsRows`.
   package var followsRows = false
   /// Whether the leader writes without a look at what is there, and checks nothing. An insert then replaces rows, and a delete of
-  /// keys leaves a tombstone at each. From cluster version 12.
+  /// keys leaves a tombstone at each.
   package var isBlind = false
   /// Whether it has rows of a regional table that came before their parents. The leader keeps them off its disk until the commit.
   /// From cluster version 15.
   package var hasEarlyRows = false
-  /// For a table with `hasStableChecks`: the times and settings under which they hold. From cluster version 12.
+  /// For a table with `hasStableChecks`: the times and settings under which they hold.
   package var session: SessionContext?
-  /// Whether the leader records each write as a `RowStep`. Only then do the next three travel. From cluster version 13.
+  /// Whether the leader records each write as a `RowStep`. Only then do the next three travel.
   package var recordsSteps = false
   /// Nil for the number of the request's statement.
   package var stepNumber: UInt32?

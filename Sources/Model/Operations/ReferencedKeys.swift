@@ -134,10 +134,8 @@ package struct ReferencedKeys {
   }
 
   private func keyValue(at position: Int, of row: Row, as type: SQLType) -> Datum? {
-    // A node of an earlier release would not find a text with blanks at its end when it deletes the key.
-    let ignoresBlanks = type.kind == .char && catalog.clusterVersion >= ClusterVersion.paddedReferences
     let own = table.columns[position].type
-    let value = ignoresBlanks && own.kind != .char ? row[position].groupable(as: .char) : row[position]
+    let value = type.kind == .char && own.kind != .char ? row[position].groupable(as: .char) : row[position]
     return value.converted(from: own, toKeyOf: type)
   }
 

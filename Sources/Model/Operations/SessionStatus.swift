@@ -77,10 +77,8 @@ package struct AdvisoryLock: Hashable, Sendable {
 }
 
 extension ByteWriter {
-  /// What a later cluster version adds follows all sessions.
-  package mutating func write(_ sessions: [SessionStatus], clusterVersion: UInt32) {
+  package mutating func write(_ sessions: [SessionStatus]) {
     writeArray(sessions) { $1.write(to: &$0) }
-    guard clusterVersion >= ClusterVersion.progress else { return }
     for session in sessions {
       writeOptional(session.progress) { $1.write(to: &$0) }
       writeOptional(session.isUpkeep ? 0 : session.clientPort) { $0.writeVarint(UInt64($1)) }
@@ -91,7 +89,6 @@ extension ByteWriter {
         writer.write(lock.isGranted)
       }
     }
-    guard clusterVersion >= ClusterVersion.tableLocks else { return }
     for session in sessions {
       writeArray(session.tableLocks) { writer, lock in
         writer.writeVarint(UInt64(lock.table.rawValue))
@@ -99,7 +96,7 @@ extension ByteWriter {
         writer.write(lock.isGranted)
       }
     }
-    guard clusterVersion >= ClusterVersion.admission, sessions.contains(where: \.awaitsAdmission) else { return }
+    guard sessions.contains(where: \.awaitsAdmission) else { return }
     for session in sessions { write(session.awaitsAdmission) }
   }
 }
@@ -108,7 +105,6 @@ extension ByteReader {
   /// Reads to the end.
   package mutating func readSessions() throws(CodingError) -> [SessionStatus] {
     var sessions = try readArray(minimumSize: 12) { reader throws(CodingError) in try SessionStatus(from: &reader) }
-    if isAtEnd { return sessions }
     for index in sessions.indices {
       sessions[index].progress = try readOptional { reader throws(CodingError) in try WorkProgress(from: &reader) }
       sessions[index].clientPort = try readOptional { reader throws(CodingError) in try reader.readNarrow() }
@@ -119,7 +115,6 @@ extension ByteReader {
         return AdvisoryLock(key, isShared: try reader.readBool(), isGranted: try reader.readBool())
       }
     }
-    if isAtEnd { return sessions }
     for index in sessions.indices {
       sessions[index].tableLocks = try readArray(minimumSize: 3) { reader throws(CodingError) in
         let table = TableID(try reader.readNarrow())

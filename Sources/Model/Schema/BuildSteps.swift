@@ -47,7 +47,6 @@ struct BuildSteps: Sendable {
 extension CatalogSnapshot {
   /// The oldest version of a table under which a transaction may have written what it commits.
   package func oldestWritableVersion(of table: TableDescriptor) -> UInt32 {
-    guard clusterVersion >= ClusterVersion.patientBuilds else { return table.version }
-    return revisions.objects[table.id]?.buildSteps.start(before: table.version) ?? table.version
+    revisions.objects[table.id]?.buildSteps.start(before: table.version) ?? table.version
   }
 }

@@ -3,9 +3,7 @@ import Keys
 /// A *global table* lies in the tablespace `pg_reference`. Every node has a replica of it, and reads that under a read lease.
 extension CatalogSnapshot {
   /// Nil where the cluster has no global tables.
-  package var globalTablespace: TableID? {
-    clusterVersion < ClusterVersion.globalTables ? nil : tablespace(named: TablespaceDescriptor.referenceName)?.id
-  }
+  package var globalTablespace: TableID? { tablespace(named: TablespaceDescriptor.referenceName)?.id }
 
   /// Whether the replicas of a tablet hold read leases.
   package func isGlobal(_ id: TabletID) -> Bool {

@@ -122,6 +122,29 @@ package final class CatalogSnapshot: Sendable {
     hasStandbyPosition = original.hasStandbyPosition
   }
 
+  /// The same catalog with other objects.
+  package func with(
+    _ objects: ObjectTable, statistics: [TableID: TableStatistics]? = nil, revisions: Revisions? = nil,
+    incomplete: Set<TableID>? = nil
+  ) -> CatalogSnapshot {
+    CatalogSnapshot(
+      version: version, tables: objects, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
+      retired: retired, drawn: drawn, statistics: statistics ?? self.statistics, isBalancing: isBalancing,
+      clusterVersion: clusterVersion, revisions: revisions ?? self.revisions, incomplete: incomplete ?? self.incomplete)
+  }
+
+  /// Whether all nodes can read what lies behind a gate.
+  package func isOpen(_ gate: ClusterVersion.Gate) -> Bool { clusterVersion >= gate.version }
+
+  /// Refuses to use what nodes of the last release could not read.
+  /// - Parameter what: its name in the plural, such as "triggers".
+  package func require(_ gate: ClusterVersion.Gate, for what: String) throws(SQLError) {
+    if isOpen(gate) { return }
+    throw SQLError(
+      .objectNotInPrerequisiteState, "\(what) need cluster version \(gate.version)",
+      hint: "Upgrade all nodes, then run apus upgrade finalize.")
+  }
+
   package var isStandby: Bool {
     tables.log?.note(.standbyPosition)
     return hasStandbyPosition

@@ -26,13 +26,10 @@ extension TableDescriptor {
 }
 
 extension CatalogSnapshot {
-  /// Whether the cluster may store `EnabledObjects`. If not, `DISABLE TRIGGER ALL` also holds for later keys and partitions.
-  package var storesEnabledObjects: Bool { clusterVersion >= ClusterVersion.disabledKeys }
 
   /// Those of a foreign key that is added now.
   package func enabledObjects(ofKeyFrom table: TableDescriptor, to referenced: TableDescriptor) -> EnabledObjects {
-    guard storesEnabledObjects else { return EnabledObjects() }
-    return EnabledObjects(referring: disabledObjects(of: table), referenced: disabledObjects(of: referenced))
+    EnabledObjects(referring: disabledObjects(of: table), referenced: disabledObjects(of: referenced))
   }
 
   private func disabledObjects(of table: TableDescriptor) -> [TableID] {

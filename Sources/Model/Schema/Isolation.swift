@@ -36,16 +36,15 @@ package struct RowLocking: Hashable, Sendable {
   package var strength: RowLockStrength
   package var policy: LockWaitPolicy
   /// For `SKIP LOCKED` with a limit, in one tablet: the keys of the read, most wanted first. The leader locks the first free rows
-  /// that pass the filter, so it returns fewer than the limit only if no other row could be locked. From cluster version 11.
+  /// that pass the filter, so it returns fewer than the limit only if no other row could be locked.
   package var order: [[UInt8]] = []
   /// Asks for one more column behind each row, its `RowVersion`; the rows then come in any order. The mark is where the command began.
-  /// Below cluster version 12 the column is missing.
   package var tellsVersionsSince: SavepointMark?
   /// Whether the request is for the rows that it has found, and not for their keys. It skips a row that was deleted since, even if
-  /// another row has its key. From cluster version 12.
+  /// another row has its key.
   package var followsRows: Bool
   /// A key of the read that is locked even without a row. The leader then does `keepLocks` before it answers, so the read has to lie
-  /// in one tablet, and be all that its transaction does. A repeated request may get 40001. From cluster version 13.
+  /// in one tablet, and be all that its transaction does. A repeated request may get 40001.
   package var keptKey: [UInt8]?
   package var probe: KeyProbe?
   package init(strength: RowLockStrength, policy: LockWaitPolicy, followsRows: Bool = false) {

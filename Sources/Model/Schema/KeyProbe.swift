@@ -1,5 +1,4 @@
 /// A look at the newest rows of some keys that also meets open writers of keys without a row. It locks and stores nothing.
-/// From cluster version 13.
 package enum KeyProbe: Hashable, Sendable {
   /// Waits for these writers, as for any lock.
   case waiting

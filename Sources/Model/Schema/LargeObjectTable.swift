@@ -1,9 +1,5 @@
 import Keys
 
-extension ClusterVersion {
-  package static let largeObjects: UInt32 = 14
-}
-
 /// The tables that hold the large objects of a database. They are ordinary tables of a schema that the system catalog does not list,
 /// so backups, branches and standbys copy them as any other. The first write makes each.
 package enum LargeObjectTable: String, Sendable {

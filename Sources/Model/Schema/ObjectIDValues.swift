@@ -3,12 +3,6 @@ import Expressions
 import Keys
 import Values
 
-extension ClusterVersion {
-  /// From here on the rows of a copy name the copies of objects. Before, the nodes that load a table and its indexes could differ
-  /// in that.
-  static let renumberedRows: UInt32 = 12
-}
-
 /// Values of `regclass`, `regconfig` and their like in rows. In a copy they have to name the copies of their objects.
 package struct ObjectIDValues {
   package let catalog: CatalogSnapshot
@@ -24,7 +18,6 @@ package struct ObjectIDValues {
   /// stored was computed from the old numbers: a partition, a term of an inverted index, or the result of a cast. Tables that a
   /// foreign key joins by such values get new ids together, or not at all.
   package func canRenumber(_ relation: TableDescriptor) -> Bool {
-    guard catalog.clusterVersion >= ClusterVersion.renumberedRows else { return false }
     var waiting = [relation.indexedTable.flatMap(catalog.anyTable) ?? relation]
     var met = Set(waiting.map(\.id))
     while let table = waiting.popLast() {

@@ -98,14 +98,6 @@ extension CatalogSnapshot {
     return with(objects)
   }
 
-  /// The same catalog with other objects.
-  package func with(_ objects: ObjectTable, incomplete: Set<TableID>? = nil) -> CatalogSnapshot {
-    CatalogSnapshot(
-      version: version, tables: objects, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics, isBalancing: isBalancing, clusterVersion: clusterVersion,
-      revisions: revisions, incomplete: incomplete ?? self.incomplete)
-  }
-
   /// The same catalog, in which no plan reads these indexes.
   package func avoiding(_ indexes: [TableID]) -> CatalogSnapshot {
     with(tables, incomplete: incomplete.union(indexes))

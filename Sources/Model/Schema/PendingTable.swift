@@ -86,9 +86,7 @@ extension CatalogSnapshot {
   /// The catalog as a transaction sees it: with its own changes.
   package func view(of transaction: TransactionID) -> CatalogSnapshot {
     let tables = (views ?? TransactionViews()).tables(of: transaction, over: tables, pending)
-    return CatalogSnapshot(
-      version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion)
+    return with(tables, revisions: Revisions(), incomplete: [])
   }
 
   /// Whether an index is complete and belongs to its table's committed definition. An open transaction that drops it keeps only readers

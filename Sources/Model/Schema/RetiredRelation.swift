@@ -160,10 +160,7 @@ extension CatalogSnapshot {
       if let newest { object.takeRules(of: newest) }
       tables[object.id] = object
     }
-    return CatalogSnapshot(
-      version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion,
-      incomplete: isPast ? [] : parents(ofAttached: objects, at: time))
+    return with(tables, revisions: Revisions(), incomplete: isPast ? [] : parents(ofAttached: objects, at: time))
   }
 }
 

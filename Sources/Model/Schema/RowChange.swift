@@ -55,6 +55,6 @@ package enum ConflictAction: Sendable {
   /// `unique_violation` (23505).
   case fail
   case doNothing
-  /// A mutation has this only below cluster version 12.
+  /// No tablet takes a mutation with this.
   case update([Assignment], filter: Expression?)
 }

@@ -13,7 +13,7 @@ package final class SequenceHolder: Sendable {
   fileprivate init(of sequence: TableDescriptor, in catalog: CatalogSnapshot) {
     counter = sequence.storage
     let isHeld =
-      catalog.clusterVersion >= ClusterVersion.heldSequences && catalog.cache(of: sequence) == 1 && !catalog.isStandby
+      catalog.isOpen(.heldSequences) && catalog.cache(of: sequence) == 1 && !catalog.isStandby
       && TemporarySchema.processID(of: sequence.schema) == nil
     // The loss of one tablespace must not stop the tables of another.
     let tables = isHeld && !catalog.isSpread(sequence) ? catalog.tables(using: sequence) : []
@@ -35,7 +35,7 @@ extension CatalogSnapshot {
   /// The `CACHE` that a sequence has in effect. With 1 its values ascend across nodes.
   package func cache(of sequence: TableDescriptor) -> Int64 {
     if let named = sequence.sequence?.cache { return named }
-    return clusterVersion < ClusterVersion.heldSequences || isSpread(sequence) ? SequenceDescriptor.cacheStandard : 1
+    return !isOpen(.heldSequences) || isSpread(sequence) ? SequenceDescriptor.cacheStandard : 1
   }
 
   /// Whether its owner spreads its rows. Without an owner, all tables that use it have to: any other one relies on its order.

@@ -11,7 +11,6 @@ package struct TableStatistics: Sendable {
   package var rowCount: Double
   /// By `ColumnDescriptor.id`.
   package var columns: [UInt16: ColumnStatistics]
-  /// These three exist from `ClusterVersion.derivedStatistics` on.
   package var expressions: [ExpressionStatistics] = []
   package var dependencies: [ColumnDependency] = []
   package var groups: [ColumnGroup] = []
@@ -55,7 +54,7 @@ extension TableStatistics {
   }
 
   /// Counts and widths alone, or with shares.
-  fileprivate func withoutValues(at clusterVersion: UInt32, keepsShares: Bool) -> TableStatistics {
+  fileprivate func withoutValues(keepsShares: Bool) -> TableStatistics {
     func withheld(_ given: ColumnStatistics) -> ColumnStatistics {
       var own = given
       if given.hasValues { own.shares = CommonShares(values: given.common, rowCount: rowCount) }
@@ -66,7 +65,7 @@ extension TableStatistics {
     }
     var bare = TableStatistics(storage: storage, rowCount: rowCount, columns: columns)
     for (id, column) in columns where id != Self.partitionsID { bare.columns[id] = withheld(column) }
-    for var own in expressions where clusterVersion >= ClusterVersion.commonShares {
+    for var own in expressions {
       own.values = withheld(own.values)
       if !own.terms.isEmpty {
         own.termShares = CommonShares(terms: own.terms, rowCount: rowCount)
@@ -141,7 +140,7 @@ package struct ColumnStatistics: Sendable {
 extension CatalogSnapshot {
   /// As the catalog may store them for this table.
   package func storable(_ statistics: TableStatistics, of table: TableDescriptor) -> TableStatistics {
-    isConfined(table) ? statistics.withoutValues(at: clusterVersion, keepsShares: exportsShares(of: table)) : statistics
+    isConfined(table) ? statistics.withoutValues(keepsShares: exportsShares(of: table)) : statistics
   }
 
   /// The statistics of a table's rows as they lie now; nil where it was not analyzed.
@@ -209,14 +208,4 @@ package struct ColumnGroup: Sendable {
     self.columns = columns
     self.distinctCount = distinctCount
   }
-}
-
-extension ClusterVersion {
-  /// From here on the statistics of a table may cover expressions, terms and several columns, and the catalog may hold
-  /// statistics objects.
-  package static let derivedStatistics: UInt32 = 13
-  /// From here on the statistics of a confined table have `CommonShares`.
-  package static let commonShares: UInt32 = 14
-  /// A tablespace may have the option that allows them.
-  package static let exportedShares: UInt32 = 15
 }

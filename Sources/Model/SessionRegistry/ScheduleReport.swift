@@ -34,7 +34,7 @@ package struct ScheduleReport: Sendable {
 
   package var keepsFailing: Bool { failures >= Self.alarmingFailures && state != "paused" && state != "off" }
 
-  /// `last` and `backlogRows` follow the whole list, where nodes of cluster version 13 neither write nor read.
+  /// `last` and `backlogRows` follow the whole list.
   package static func write(_ reports: [ScheduleReport], to writer: inout ByteWriter) {
     writer.writeArray(reports) { $1.write(to: &$0) }
     for report in reports {
@@ -44,7 +44,6 @@ package struct ScheduleReport: Sendable {
 
   package static func readAll(from reader: inout ByteReader) throws(CodingError) -> [ScheduleReport] {
     var reports = try reader.readArray { reader throws(CodingError) in try ScheduleReport(from: &reader) }
-    if reader.isAtEnd { return reports }
     for place in reports.indices {
       reports[place].last = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
       reports[place].backlogRows = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }

@@ -34,7 +34,7 @@ package struct StatementTotals: Hashable, Sendable {
   package private(set) var minimum = Double.infinity
   package private(set) var maximum = 0.0
   private var sumOfSquares = 0.0
-  /// Not a part of what `write` writes, which earlier releases read.
+  /// Not a part of what `write` writes: the samples of a message follow all its totals.
   package var roundTrips = RoundTripSample()
 
   package init(key: Key, text: String) {

@@ -25,7 +25,6 @@ final class Trainer: ModelTrainer {
 
   private let space: Space
   private let sampleMax: Int
-  private let clusterVersion: UInt32
   private var phase = Phase.sampling
   private var rowCount = 0
   private var seed: UInt64 = 1
@@ -42,9 +41,8 @@ final class Trainer: ModelTrainer {
   private var residualSquares: [Double] = []
   private(set) var model: [UInt8]?
 
-  init(_ space: Space, memoryBytesMax: Int, clusterVersion: UInt32) {
+  init(_ space: Space, memoryBytesMax: Int) {
     self.space = space
-    self.clusterVersion = clusterVersion
     // An array that grows takes up to twice its size.
     sampleMax = max(4 * Self.rowsMin, min(200_000, memoryBytesMax / (4 * space.width)))
     (sample, centers) = (NarrowPoints(width: space.width), NarrowPoints(width: space.width))
@@ -91,8 +89,7 @@ final class Trainer: ModelTrainer {
       model =
         Model(
           mean: mean, centers: centers, rowCount: min(rowCount, Int(UInt32.max)), probeCount: probeCount,
-          keepsZeros: space.metric == .cosine && clusterVersion >= ClusterVersion.zeroVectors,
-          radiusSquare: clusterVersion >= ClusterVersion.vectorRadius ? radiusSquare : nil
+          keepsZeros: space.metric == .cosine, radiusSquare: radiusSquare
         ).bytes
       phase = .done
     case .done: return false

@@ -56,8 +56,8 @@ struct VectorMethod: NearestMethod {
     return ListRanking(near: point, in: space, by: own(model), effort)
   }
 
-  func trainer(memoryBytesMax: Int, clusterVersion: UInt32) -> any ModelTrainer {
-    Trainer(space, memoryBytesMax: memoryBytesMax, clusterVersion: clusterVersion)
+  func trainer(memoryBytesMax: Int) -> any ModelTrainer {
+    Trainer(space, memoryBytesMax: memoryBytesMax)
   }
 
   func model(from bytes: [UInt8]) throws(SQLError) -> any IndexModel {

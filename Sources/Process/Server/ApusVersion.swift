@@ -7,9 +7,9 @@ package enum ApusVersion {
   package static let text = ServerVersion.release
 
   /// The cluster versions that it knows, or pretends to for a test of upgrades.
-  package static let clusterVersions =
-    ClusterVersion
-    .initial...max(
-      ClusterVersion.initial,
-      RealRuntime.Disturbance.fromEnvironment().pretendedVersion ?? ClusterVersion.known.upperBound)
+  package static var clusterVersions: ClosedRange<UInt32> {
+    let known = ClusterVersion.known
+    let newest = RealRuntime.Disturbance.fromEnvironment().pretendedVersion ?? known.upperBound
+    return known.lowerBound...max(known.lowerBound, newest)
+  }
 }

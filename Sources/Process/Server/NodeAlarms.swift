@@ -46,7 +46,7 @@ struct NodeAlarms: Sendable {
     }
   }
 
-  /// Of this node, and of the live ones that answer. Earlier releases do not.
+  /// Of this node, and of the live ones that answer.
   func ofCluster() async -> [Report] {
     let others = await node.gateway.askOthers(.alarms) { reader throws(CodingError) in
       Report(

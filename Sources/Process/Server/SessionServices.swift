@@ -14,9 +14,9 @@ import WebAPI
 enum SessionServices {
   static func serve(_ registry: SessionRegistry, of sql: PostgresServer, api: APIServer?, on node: NodeCore) {
     let loop = node.runtime.loops[0]
-    node.transport.handle(NodeService.sessions.rawValue, on: loop) { [catalog = node.catalog] _, _, _ in
+    node.transport.handle(NodeService.sessions.rawValue, on: loop) { _, _, _ in
       var writer = ByteWriter()
-      writer.write(registry.statuses, clusterVersion: catalog.current.clusterVersion)
+      writer.write(registry.statuses)
       return writer.bytes
     }
     node.transport.handle(NodeService.signalSession.rawValue, on: loop) { _, bytes, _ in

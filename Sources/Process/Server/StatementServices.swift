@@ -24,9 +24,7 @@ struct StatementServices: StatementPeers {
         var writer = ByteWriter()
         let totals = statistics.ownTotals(limit: limit)
         writer.writeArray(totals) { $1.write(to: &$0) }
-        if node.catalog.current.clusterVersion >= ClusterVersion.roundTrips {
-          for row in totals { row.roundTrips.write(to: &writer) }
-        }
+        for row in totals { row.roundTrips.write(to: &writer) }
         return writer.bytes
       }
     }
@@ -45,7 +43,7 @@ struct StatementServices: StatementPeers {
       var totals = try reader.readArray(minimumSize: 38) { reader throws(CodingError) in
         try StatementTotals(from: &reader)
       }
-      for row in totals.indices where !reader.isAtEnd { totals[row].roundTrips = try RoundTripSample(from: &reader) }
+      for row in totals.indices { totals[row].roundTrips = try RoundTripSample(from: &reader) }
       return totals
     }
     return Array(answers.joined())

@@ -61,7 +61,6 @@ struct ConstraintBuilder {
       sharding: .range(splits: []),
       tablespace: try tablespace(named: syntax.tablespace))
     new.method = method
-    if method != nil { try context.catalog.requireUpgrade(for: "index methods and exclusion constraints") }
     return try made(new, syntax.split, syntax.splitRows)
   }
 
@@ -127,7 +126,7 @@ struct ConstraintBuilder {
       name: name, isUnique: true, nullsAreEqual: nullsAreEqual, isConstraint: true, keys: keys, includes: includes,
       hashColumnCount: 0, sharding: .range(splits: []), tablespace: try tablespace(named: constraint.tablespace))
     new.deferral = deferral
-    new.method = try IndexMethod(constraint, keys: keys, in: context.catalog)
+    new.method = try IndexMethod(constraint, keys: keys)
     if new.method?.isGlobal == true, deferral.isDeferrable { throw .deferrableGlobalKey }
     return try made(new, nil, [])
   }
@@ -140,9 +139,6 @@ struct ConstraintBuilder {
     constraint.name = constraint.name ?? DerivedName.of(table.name, [], "pkey")
     var new = try unique(
       constraint, columns: columns, includes: constraint.keyIncludes, nullsAreEqual: false, deferral: deferral)
-    if new.method?.isGlobal == true {
-      try context.catalog.requireUpgrade(for: "global primary keys", to: ClusterVersion.regionalTables)
-    }
     new.isPrimaryKey = true
     return new
   }
@@ -328,7 +324,6 @@ struct ConstraintBuilder {
         throw SQLError(
           .invalidColumnReference, "column \"\(name)\" referenced in ON DELETE SET action must be part of foreign key")
       }
-      try context.catalog.requireUpgrade(for: "columns in ON DELETE SET")
       if !key.placesSetOnDelete.contains(place) { key.placesSetOnDelete.append(place) }
     }
     guard let object = key.referencedTable.flatMap({ context.catalog.tables[$0] }), object.partition != nil else {
@@ -374,9 +369,6 @@ struct ConstraintBuilder {
       }
       let isPlain = table.partitioning == nil && context.catalog.tables[table.id]?.partition == nil
       let local = matching.filter { isPlain || !$0.isGlobal }
-      if local.isEmpty, !matching.isEmpty {
-        try context.catalog.requireUpgrade(for: "foreign keys to global keys", to: ClusterVersion.regionalTables)
-      }
       let fitting = local.isEmpty ? matching.filter(\.isPrimaryKey) + matching : local
       if let index = fitting.first(where: { $0.deferral == .never }) ?? fitting.first {
         guard index.deferral == .never else {
@@ -434,10 +426,8 @@ struct ConstraintBuilder {
     let suffix = constraint.checkedColumn == nil ? "check" : "not_null"
     let name = constraint.name ?? freeName(middle.map { [$0] } ?? [], suffix, isTaken: isTaken)
     let sql = binder.storedText(of: condition, boundAs: bound, by: deparser)
-    if bound.needsSession { try context.catalog.requireUpgrade(for: "checks that read the catalog or settings") }
     var check = CheckConstraint(name: name, expression: binder.stored(bound.leftToSession), sql: "CHECK (\(sql))")
-    check.isInheritable =
-      !constraint.isUninherited || context.catalog.clusterVersion < ClusterVersion.inheritance
+    check.isInheritable = !constraint.isUninherited
     check.isEnforced = constraint.isEnforced
     check.isValidated = constraint.isEnforced
     check.isNotNull = constraint.checkedColumn != nil
@@ -501,9 +491,7 @@ extension CatalogSnapshot {
 
 extension PrimaryKey {
   /// The key with the `INCLUDE` of its constraint.
-  func including(_ names: [String], of columns: [ColumnDescriptor], in catalog: CatalogSnapshot) throws(SQLError)
-    -> Self
-  {
+  func including(_ names: [String], of columns: [ColumnDescriptor]) throws(SQLError) -> Self {
     var key = self
     key.includes = try names.map { name throws(SQLError) in
       guard let position = columns.firstIndex(where: { $0.name == name && !$0.isHidden }) else {
@@ -511,7 +499,7 @@ extension PrimaryKey {
       }
       return position
     }
-    return catalog.clusterVersion < ClusterVersion.applications ? self : key
+    return key
   }
 }
 

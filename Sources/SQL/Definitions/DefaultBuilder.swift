@@ -22,7 +22,7 @@ struct DefaultBuilder {
     }
     var context = context
     context.calledFunctions = CalledFunctions()
-    context.isInDefault = context.catalog.clusterVersion >= ClusterVersion.applications
+    context.isInDefault = true
     var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     binder.clause = "DEFAULT expressions"
     binder.storesRoutines = true

@@ -12,7 +12,6 @@ extension Definer {
   func createAggregate(_ given: CreateAggregateSyntax) async throws(SQLError) {
     var syntax = given
     try await session.placeTemporary(&syntax.name)
-    try requireUpgradedCluster(for: "aggregates")
     let (changes, context) = (try schemaChanges("CREATE AGGREGATE", isOneStep: false), bindingContext())
     guard let stateName = syntax.state else { throw SQLError("42P13", "aggregate stype must be specified") }
     guard !syntax.step.isEmpty else { throw SQLError("42P13", "aggregate sfunc must be specified") }

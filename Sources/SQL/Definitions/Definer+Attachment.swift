@@ -30,7 +30,6 @@ extension Definer {
     ).partition(bound)
     try comparison.requireAllOfTheTable()
     try comparison.requireNothingToLose()
-    try requireNoLostMark(of: given, in: table)
     if catalog.referencing(given.id).first != nil { throw Self.referencedTable(at: relation.location) }
     // With new storage for an empty table, earlier snapshots can go on with the partitioned one.
     let succession = try await Succession(of: given, mayKeepRows: !isEmpty, by: self, changes)
@@ -40,15 +39,6 @@ extension Definer {
       guard error.cause == .outsidePartition else { throw error }
       throw .outsideBounds(of: given)
     }
-  }
-
-  /// The mark of a partition also disables the triggers from above, so an attached table needs copies of them.
-  private func requireNoLostMark(of given: TableDescriptor, in table: TableDescriptor) throws(SQLError) {
-    guard !table.skipsForeignKeys, !catalog.storesEnabledObjects,
-      given.skipsForeignKeys || catalog.partitions(of: given).contains(where: { $0.skipsForeignKeys && !$0.isDivided })
-    else { return }
-    throw .unsupported(
-      "attaching a table that would lose its DISABLE TRIGGER ALL", hint: "Run ENABLE TRIGGER ALL for it first.")
   }
 
   private func attached(_ relation: RelationSyntax, to table: TableDescriptor) throws(SQLError) -> TableDescriptor {

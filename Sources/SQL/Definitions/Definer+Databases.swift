@@ -8,11 +8,6 @@ import SessionState
 import Syntax
 import Values
 
-extension ClusterVersion {
-  /// From here on the catalog's leader renames a whole database in one change.
-  fileprivate static let renamedDatabases: UInt32 = 12
-}
-
 /// Creates, renames and drops databases. None of this is part of a transaction block.
 extension Definer {
   package func createDatabase(_ name: String, _ options: [OptionSyntax]) async throws(SQLError) {
@@ -36,8 +31,6 @@ extension Definer {
     database.dialect =
       template.map { facts.databaseObject($0, in: catalog).database?.dialect ?? .postgres15 }
       ?? session.dialectOfNewDatabases
-    if database.dialect > .postgres15 { try DialectChange.requireKnown(database.dialect.name, in: catalog) }
-    try requireStorable(database)
     record.database = database
     record.tablespace = try tablespace(options, copying: template)
     if let template { return try await copy(template, as: record) }
@@ -59,7 +52,6 @@ extension Definer {
     guard template == nil else {
       throw .unsupported("another tablespace for the copy of a database", hint: "Move its tables with SET TABLESPACE.")
     }
-    try catalog.requireUpgrade(for: "tablespaces of databases", to: ClusterVersion.databaseTablespaces)
     return id
   }
 
@@ -73,19 +65,7 @@ extension Definer {
           + "(\(inherited.collate))",
         hint: "Use the same collation as in the template database, or use template0 as template.")
     }
-    guard catalog.clusterVersion < ClusterVersion.databaseLocales, locale.language == nil, locale != DatabaseLocale()
-    else { return locale }
-    // The nodes of the earlier release take such a statement, too.
-    try await notice(
-      SQLError(
-        "01000", "the database has LC_COLLATE C and LC_CTYPE C.UTF-8",
-        detail: "Other locales need cluster version \(ClusterVersion.databaseLocales)."), .warning)
-    return DatabaseLocale()
-  }
-
-  private func requireStorable(_ database: DatabaseDescriptor) throws(SQLError) {
-    guard database.hasLocaleOrFlags else { return }
-    try catalog.requireUpgrade(for: "these options of a database", to: ClusterVersion.databaseLocales)
+    return locale
   }
 
   private func requireDistinct(_ options: [OptionSyntax]) throws(SQLError) {
@@ -144,11 +124,6 @@ extension Definer {
       throw .unsupported("renaming the database \"\(name)\"", hint: "It is the cluster's own.")
     }
     try session.requireNoBlock("ALTER DATABASE RENAME")
-    guard catalog.clusterVersion >= ClusterVersion.renamedDatabases else {
-      throw SQLError(
-        .objectNotInPrerequisiteState, "renaming a database needs cluster version \(ClusterVersion.renamedDatabases)",
-        hint: "Upgrade all nodes, then run apus upgrade finalize.")
-    }
     try await DatabaseSessions(of: name, by: self).requireNone()
     guard var schema = dataPlane.cluster.catalog.schema(named: DatabaseName(name: name).prefix) else {
       throw SQLError(.invalidCatalogName, "database \"\(name)\" does not exist")
@@ -189,7 +164,6 @@ extension Definer {
         throw .unsupported("closing the database \"\(name)\"", hint: "It is the cluster's own. Revoke CONNECT.")
       }
     }
-    try requireStorable(database)
     record.database = database
     return record
   }

@@ -115,12 +115,6 @@ extension Definer {
       try probe.beginCall(with: [.init(name: name, value: value)])
       function.traits.settings.append(.init(name: name, value: value))
     }
-    guard catalog.clusterVersion < ClusterVersion.applications else { return }
-    // Earlier releases run a function in SQL without these.
-    (function.traits.hints, function.traits.modes) = ([], [])
-    if function.traits != RoutineTraits() {
-      try requireUpgradedCluster(for: "PL/pgSQL, procedures and settings of functions")
-    }
   }
 
   private static func existing(_ function: FunctionDescriptor) -> SQLError {

@@ -28,7 +28,7 @@ extension Definer {
         of: &columns,
         isSpread: false,
         at: constraint.location
-      ).including(constraint.keyIncludes, of: table.columns, in: changes.catalog)
+      ).including(constraint.keyIncludes, of: table.columns)
     }
     try await RegionalDefiner(definer: self).settle(around: table.id, changes)
   }

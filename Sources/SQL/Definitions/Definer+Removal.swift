@@ -118,14 +118,6 @@ extension Definer {
     try await requireNoPendingEvents(ofDropped: dependents.gone.sorted(), for: command, changes)
     if cascade { try await noticeDependents(of: ids, catalog) }
     if cascade { try await dropColumns(among: dependents, changes) }
-    // Nodes of earlier releases erase no keys of a table that stays.
-    let deletesRows = catalog.clusterVersion < ClusterVersion.applications && (cascade || dependents.names.isEmpty)
-    for object in deletesRows ? partitions(dependents) : [] {
-      // Rows in tablets of the partition's own go with these.
-      if object.tablespace == TablespaceDescriptor.clusterID || !catalog.sharedTablets(toBeLeftBy: object).isEmpty {
-        try await deleteRows(of: object, changes)
-      }
-    }
     do throws(SQLError) { try await changes.change(.dropObjects(ids, cascade: cascade)) } catch {
       var error = error
       if let lines = error.detail?.split(separator: "\n", omittingEmptySubsequences: false) {
@@ -157,9 +149,7 @@ extension Definer {
     async throws(SQLError) -> Bool
   {
     let table = try changes.table(of: object)
-    guard changes.catalog.clusterVersion >= ClusterVersion.applications, let partition = object.partition else {
-      return false
-    }
+    guard let partition = object.partition else { return false }
     // The catalog empties what a partition refers to only together with it.
     if isWithOthers, table.hasScopedKeys { return true }
     // A subscriber has to get a TRUNCATE.

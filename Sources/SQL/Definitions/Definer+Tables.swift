@@ -157,7 +157,7 @@ extension Definer {
       let plain = try TableBuilder.primaryKey(
         name: constraint.name ?? DerivedName.of(table.name, [], "pkey"), columns: names, orders: orders, of: &columns,
         isSpread: false, at: constraint.location)
-      key = try plain.including(constraint.keyIncludes, of: columns, in: catalog)
+      key = try plain.including(constraint.keyIncludes, of: columns)
     } catch { throw error.located(in: text) }
     let replacement = TableName(schema: table.schema, name: CopyName.rewrite.of(table.id))
     let made = NewTable(

@@ -136,8 +136,7 @@ extension CatalogSnapshot {
     guard !isPartitioned(relation), parts.count <= TableBuilder.tabletCountMax,
       parts.count > 1 || parts.allSatisfy({ $0.tablet.table == nil })
     else { return nil }
-    if parts.count > 1, clusterVersion >= ClusterVersion.colocation { return .like(relation.id) }
-    return .range(splits: parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) })
+    return parts.count > 1 ? .like(relation.id) : .range(splits: [])
   }
 
   /// - Throws: 42704 where there is no such tablespace.

@@ -10,7 +10,6 @@ import Values
 /// Row-level security and the replica identity of tables, and the options of views.
 extension Definer {
   func set(_ trait: TraitSyntax, of object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
-    try requireUpgradedCluster(for: "options of tables and views")
     let wanted: ObjectTypeSyntax = if case .viewOptions = trait { .view } else { .table }
     guard object.syntaxType == wanted else {
       throw SQLError(.wrongObjectType, "\"\(object.name)\" is not a \(wanted.rawValue)")
@@ -52,7 +51,6 @@ extension Definer {
 
   func apply(_ options: [OptionSyntax], isReset: Bool = false, to view: inout TableDescriptor) throws(SQLError) {
     for option in options {
-      try requireUpgradedCluster(for: "options of views")
       func flag() throws(SQLError) -> Bool? {
         if isReset { return nil }
         guard let isOn = try? StatementBinder.isOn(option) else {

@@ -41,10 +41,6 @@ package struct Definer {
     return context
   }
 
-  /// Refuses to define what nodes of an earlier release could not read.
-  /// - Parameter what: its name in the plural, such as "triggers".
-  func requireUpgradedCluster(for what: String) throws(SQLError) { try catalog.requireUpgrade(for: what) }
-
   /// One attempt of `define`.
   /// - Returns: the command's tag.
   func attempt(_ authorized: Authorized<StatementSyntax>) async throws(SQLError) -> String {

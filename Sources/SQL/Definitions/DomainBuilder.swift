@@ -24,9 +24,7 @@ struct DomainBuilder {
     var domain = DomainDescriptor(type: type, base: base?.type, defaultValue: nil, isNotNull: false, checks: [])
     if syntax.collation == nil {
       domain.collation = context.catalog.collation(of: base)
-    } else if let collation, type.kind.order == nil, context.catalog.tables[TableID(collation)] == nil,
-      context.catalog.clusterVersion >= ClusterVersion.applications
-    {
+    } else if let collation, type.kind.order == nil, context.catalog.tables[TableID(collation)] == nil {
       domain.collation = collation
     }
     var nullability: Bool?
@@ -79,9 +77,7 @@ struct DomainBuilder {
   {
     // Tablets evaluate what they can, as that costs a write nothing.
     do throws(SQLError) { return try bind(condition, of: domain, storesRoutines: false) } catch {
-      guard error.state == .featureNotSupported, context.catalog.clusterVersion >= ClusterVersion.applications else {
-        throw error
-      }
+      guard error.state == .featureNotSupported else { throw error }
     }
     return try bind(condition, of: domain, storesRoutines: true)
   }
@@ -105,6 +101,6 @@ struct DomainBuilder {
     let bound = try binder.bindCondition(condition)
     try binder.requireNoSlots(at: condition.location)
     let sql = binder.storedText(of: condition, boundAs: bound, by: Deparser(verbatim: ["VALUE"]))
-    return (binder.stored(catalog.clusterVersion < ClusterVersion.applications ? bound : bound.leftToSession), sql)
+    return (binder.stored(bound.leftToSession), sql)
   }
 }

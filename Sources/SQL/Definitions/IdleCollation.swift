@@ -33,9 +33,7 @@ struct IdleCollation {
     }
     self.operand = operand
     name = Deparser.quoted(names.last ?? "")
-    isShown =
-      oid != had ?? PredefinedCollation.defaultOID && !isOwn
-      && context.catalog.clusterVersion >= ClusterVersion.applications
+    isShown = oid != had ?? PredefinedCollation.defaultOID && !isOwn
   }
 
   /// - Parameter key: that of the operand.

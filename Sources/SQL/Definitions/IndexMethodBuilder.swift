@@ -15,7 +15,7 @@ extension IndexMethod {
     }
     let isGlobal = { (option: OptionSyntax) in syntax.isUnique && option.name == GlobalKey.parameter }
     var options = try Self.options(syntax.options.filter { !isGlobal($0) }, known: syntax.method.parameters)
-    if try Self.saysGlobal(syntax.options.filter(isGlobal), catalog) { options.append(Self.globalOption) }
+    if try Self.saysGlobal(syntax.options.filter(isGlobal)) { options.append(Self.globalOption) }
     if isOfVectors { try VectorClass.require(options: options) }
     let isExclusion = syntax.keys.first?.exclusionOperator != nil
     guard syntax.method != .btree || isExclusion else {
@@ -26,9 +26,7 @@ extension IndexMethod {
           "the operator class \"\(name)\" in a unique index on another type", hint: "Index rtrim of the column.")
       }
       let classes = zip(syntax.keys, keys).map { Key(ofBtree: $0.operatorClass, for: $1.expression.type) }
-      guard !options.isEmpty || classes.contains(where: \.isChosen),
-        catalog.clusterVersion >= ClusterVersion.applications
-      else { return nil }
+      guard !options.isEmpty || classes.contains(where: \.isChosen) else { return nil }
       self.init(name: .btree, keys: classes, options: options)
       return
     }
@@ -55,8 +53,8 @@ extension IndexMethod {
   }
 
   /// That of a unique constraint; nil unless it is global.
-  init?(_ constraint: ConstraintSyntax, keys: [IndexKey], in catalog: CatalogSnapshot) throws(SQLError) {
-    guard try Self.saysGlobal(constraint.globalOptions, catalog) else { return nil }
+  init?(_ constraint: ConstraintSyntax, keys: [IndexKey]) throws(SQLError) {
+    guard try Self.saysGlobal(constraint.globalOptions) else { return nil }
     guard let method = Self.btree(nil, of: keys, isGlobal: true) else { return nil }
     self = method
   }
@@ -69,7 +67,7 @@ extension IndexMethod {
     return method.options.isEmpty && !method.keys.contains(where: \.isChosen) ? nil : method
   }
 
-  private static func saysGlobal(_ given: [OptionSyntax], _ catalog: CatalogSnapshot) throws(SQLError) -> Bool {
+  private static func saysGlobal(_ given: [OptionSyntax]) throws(SQLError) -> Bool {
     guard let option = given.first else { return false }
     guard given.count == 1 else {
       throw SQLError(.invalidParameterValue, "parameter \"\(option.name)\" specified more than once")
@@ -78,7 +76,6 @@ extension IndexMethod {
     guard case .bool(let isGlobal)? = try? TextFormat.parse(value, as: .boolean, now: 0) else {
       throw SQLError(.invalidParameterValue, "invalid value for boolean option \"\(option.name)\": \(value)")
     }
-    if isGlobal { try catalog.requireUpgrade(for: "global keys", to: ClusterVersion.globalKeys) }
     return isGlobal
   }
 
@@ -101,10 +98,7 @@ extension IndexMethod {
   ) throws(SQLError)
     -> Key
   {
-    if type.kind.rangeOfParts != nil {
-      if name != .gist { try KeyEncoder.requireOrder(of: type) }
-      try catalog.requireUpgrade(for: "indexes on multiranges", to: ClusterVersion.periods)
-    }
+    if type.kind.rangeOfParts != nil, name != .gist { try KeyEncoder.requireOrder(of: type) }
     let typeName = TypeCatalog.format(SQLType(type.kind))
     let available = OperatorClass.all.filter { candidate in
       candidate.method == name
@@ -124,7 +118,6 @@ extension IndexMethod {
     }
     guard let terms = chosen.terms else { throw .unsupported("the operator class \"\(chosen.name)\"") }
     try chosen.vector?.require(key: type)
-    if terms == .extent { try catalog.requireUpgrade(for: "spatial indexes", to: ClusterVersion.maps) }
     if terms == .value || terms == .elements { try KeyEncoder.requireOrder(of: type) }
     if let exclusion { try require(exclusion, of: type, chosen, terms) }
     return Key(operatorClass: chosen.oid, options: options, terms: terms, exclusionOperator: exclusion)

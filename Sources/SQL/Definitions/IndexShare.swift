@@ -44,7 +44,7 @@ package struct IndexShare: Sendable {
       let (limits, queryLoop) = resources()
       let outcome = try await IndexShare(from: &reader).fill(
         on: cluster, loop: loop, queryLoop: queryLoop, limits: limits)
-      var writer = ByteWriter(clusterVersion: cluster.catalog.clusterVersion)
+      var writer = ByteWriter()
       outcome.write(to: &writer)
       return writer.bytes
     }

@@ -94,7 +94,7 @@ struct SequenceBuilder {
       guard cache > 0 else { throw SQLError(.invalidParameterValue, "CACHE (\(cache)) must be greater than zero") }
       sequence.cache = cache
     }
-    if sequence.cache == SequenceDescriptor.cacheStandard, catalog.clusterVersion < ClusterVersion.heldSequences {
+    if sequence.cache == SequenceDescriptor.cacheStandard, !catalog.isOpen(.heldSequences) {
       sequence.cache = nil
     }
     if let option = given["cycle"] { sequence.isCyclic = option.value != .text("false") }

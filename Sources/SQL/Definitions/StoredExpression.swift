@@ -43,7 +43,6 @@ extension BindingContext {
         hint: "Fill an ordinary column in a trigger.", at: location)
     }
     guard fixed.volatility == .immutable else { throw SQLError("42P17", message, at: location) }
-    try catalog.requireUpgrade(for: "IMMUTABLE functions that depend on settings")
     return fixed
   }
 

@@ -94,7 +94,7 @@ struct TableBuilder {
       partitioning = try Self.partitioning(given, of: &table, hasUserKey: key != nil, context)
       (columns, primaryKey) = (table.columns, table.primaryKey)
     }
-    primaryKey = try primaryKey.including(keyIncludes, of: columns, in: context.catalog)
+    primaryKey = try primaryKey.including(keyIncludes, of: columns)
     primaryKey = try HashTagOption(syntax.options).key(primaryKey, of: columns, in: context.catalog)
     if partitioning != nil, self.syntax.split != nil {
       throw .unsupported("SPLIT for a partitioned table", at: syntax.relation.location)

@@ -22,9 +22,9 @@ struct TableLocking: Sendable {
   private static let pollNanoseconds: UInt64 = 10_000_000
   private static let renewalNanoseconds: UInt64 = 75_000_000
 
-  /// Nil outside of a transaction, and below cluster version 13.
+  /// Nil outside of a transaction.
   init?(_ changes: SchemaChanges) {
-    guard changes.catalog.clusterVersion >= ClusterVersion.releasedTables, let transaction = changes.transaction,
+    guard let transaction = changes.transaction,
       let ingester = changes.dataPlane.ingester(for: transaction),
       let plane = changes.dataPlane.cluster as? any CopyingPlane
     else { return nil }

@@ -46,17 +46,12 @@ extension Executor {
       do throws(SQLError) {
         parameters[parameter] = try await AppliedSubquery(subquery, at: 0, own) { $0 }.value(for: [])
       } catch {
-        guard !subquery.isCall, subquery.query.tree.onlyReads, mayDefer(error) else { throw error }
+        guard !subquery.isCall, subquery.query.tree.onlyReads, error.isOfValues else { throw error }
         own.evaluation = own.evaluation.raising(error, for: parameter)
       }
       own = own.with(parameters: parameters)
     }
     return own
-  }
-
-  /// Whether the error of a subquery may wait for an expression that reads its value, perhaps at a tablet.
-  func mayDefer(_ error: SQLError) -> Bool {
-    error.isOfValues && catalog.clusterVersion >= ClusterVersion.physicalPlans
   }
 
   /// The same execution, if it reads the present. A policy judges so, also where its statement reads the past.

@@ -87,9 +87,6 @@ package struct Executor: Sendable {
   /// With the changes of the transaction.
   package var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }
 
-  /// Whether its scans may use the column cache, with the rules that are made for that.
-  var usesColumnCache: Bool { settings.optimizes && catalog.clusterVersion >= ClusterVersion.columnCache }
-
   var threads: [any Loop] { settings.optimizes ? limits.threads : [] }
 
   /// The same execution, for the reads of one scan.
@@ -116,7 +113,7 @@ package struct Executor: Sendable {
     limits.spillSources?.add(read.selection, in: catalog)
     var read = read
     read.schemaVersion = version(of: read.table, planned: read.schemaVersion)
-    read.usesColumnCache = locking == nil && usesColumnCache
+    read.usesColumnCache = locking == nil && settings.optimizes
     let batches: any RowBatches
     if let transaction {
       batches = try await transaction.read(read, locking: locking, deadline: deadline)

@@ -23,11 +23,9 @@ package final class LeaderProgram: LeaderPlan {
   private let readableFrom: HybridTime
   private let knownEncoding = Mutex<EncodedPlan??>(nil)
 
-  /// - Parameter mayTravel: whether all nodes know the binary form of the tree.
-  package init(_ tree: QueryTree, isCounted: Bool, mayTravel: Bool = true) throws(SQLError) {
+  package init(_ tree: QueryTree, isCounted: Bool) throws(SQLError) {
     var compiler = PlanCompiler(for: tree.root, isAtLeader: true, isCounted: isCounted)
     let all = tree.root.nodes.compactMap(\.scan)
-    if !mayTravel { knownEncoding.withLock { $0 = .some(nil) } }
     self.isCounted = isCounted
     var bytes = 0
     for expression in tree.root.nodes.flatMap(\.expressionsAtNode) {

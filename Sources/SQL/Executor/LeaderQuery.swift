@@ -16,9 +16,8 @@ package final class LeaderQuery: Sendable {
 
   /// Nil for a tree that no leader may run.
   /// - Parameter isCounted: for EXPLAIN ANALYZE (`LeaderProgram.isCounted`).
-  package init?(_ tree: QueryTree, _ place: TreePlace, in catalog: CatalogSnapshot, isCounted: Bool = false) {
-    let mayTravel = catalog.clusterVersion >= ClusterVersion.physicalPlans
-    guard place.suitsLeader, let program = try? LeaderProgram(tree, isCounted: isCounted, mayTravel: mayTravel),
+  package init?(_ tree: QueryTree, _ place: TreePlace, isCounted: Bool = false) {
+    guard place.suitsLeader, let program = try? LeaderProgram(tree, isCounted: isCounted),
       place.readsSeveralTablets || !place.tablets.isEmpty || program.relations.isEmpty
     else { return nil }
     self.program = program

@@ -231,7 +231,7 @@ struct NearestRows {
   private func open(_ entries: TableRead, share: Double) async throws(SQLError) -> any Operator {
     let isShort = rankings.count == 1 && share * search.rowCount * Double(valueBytes) <= Self.shortSearchBytesMax
     var read = entries
-    read.isLong = !isShort && executor.catalog.clusterVersion >= ClusterVersion.physicalPlans
+    read.isLong = !isShort
     // The tablets' threads read the entries of a long search, so the query can stay on the session's loop.
     var reader = executor
     reader.budget = nil

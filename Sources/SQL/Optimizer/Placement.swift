@@ -86,8 +86,7 @@ struct Placement {
     place.choosesTablet = all.count > 1
     // Tablespaces are there to keep rows apart.
     place.readsSeveralTablets =
-      all.count > 1 && catalog.clusterVersion >= ClusterVersion.nodeReads
-      && Set(all.values.map { catalog.tablespace(of: $0) }).count == 1
+      all.count > 1 && Set(all.values.map { catalog.tablespace(of: $0) }).count == 1
     if !place.readsSeveralTablets { place.tablets = common?.sorted() ?? [] }
   }
 }

@@ -55,11 +55,8 @@ final class Planning {
     self.parameterCount = parameterCount
   }
 
-  var usesColumnCache: Bool { context.optimizes && catalog.clusterVersion >= ClusterVersion.columnCache }
-
   private(set) lazy var usesExchanges =
     context.optimizes && !context.readsPast && context.settings.disabledRule != .exchange
-    && catalog.clusterVersion >= ClusterVersion.physicalPlans
     && (catalog.nodes.count > 1 || context.settings.forcesExchange)
 
   /// Whether some of a relation's rows have no replica in the gateway's region.

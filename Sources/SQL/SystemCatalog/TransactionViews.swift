@@ -111,7 +111,7 @@ enum TransactionViews {
 }
 
 extension SessionStatus {
-  /// The locks that the session reports, and those that follow from its changes. A node of an earlier release reports none.
+  /// The locks that the session reports, and those that follow from its changes.
   /// - Parameter changed: the objects that its transaction has made, changed or dropped.
   fileprivate func tableLocks(having changed: [TableID]) -> [TableLock] {
     var listed = Set(tableLocks.filter { $0.mode > .rowExclusive }.map(\.table))

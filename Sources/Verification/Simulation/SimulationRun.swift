@@ -135,9 +135,6 @@ package struct SimulationRun {
     throws -> Report
   {
     let watch = ClusterWatch(cluster)
-    if settings.workload == .convert {
-      for node in cluster.members { cluster.versions[node] = ClusterVersion.initial...ClusterVersion.colocation }
-    }
     try cluster.startAll()
     try watch.settle()
     var random = SeededRandom(seed: cluster.seed ^ 0x7461_626c_6574)
@@ -153,7 +150,6 @@ package struct SimulationRun {
     let standby = settings.hasStandby ? try StandbyWatch(cluster) : nil
     try setUp(workload.setup, in: cluster)
     try workload.prepare(cluster)
-    if settings.workload == .convert { try upgrade(cluster, watch) }
     let done = DoneCount()
     for number in 0..<workload.clientCount {
       let client = SimulatedClient(number, of: cluster)
@@ -226,16 +222,6 @@ package struct SimulationRun {
     cluster.world.faults.isPaused = true
     defer { cluster.world.faults.isPaused = false }
     try watch.settle()
-  }
-
-  /// Restarts all nodes with this release, and raises the cluster version.
-  private static func upgrade(_ cluster: SimulatedCluster, _ watch: ClusterWatch) throws {
-    try watch.settle()
-    cluster.versions = [:]
-    for node in cluster.members { cluster.crash(node) }
-    for node in cluster.members { cluster.launch(node) }
-    try watch.settle()
-    try setUp(["SELECT apus_finalize_upgrade(\(ClusterVersion.known.upperBound))"], in: cluster)
   }
 
   private static func check(_ cluster: SimulatedCluster, _ watch: ClusterWatch, _ workload: any Workload) throws {

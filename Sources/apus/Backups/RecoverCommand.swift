@@ -84,7 +84,7 @@ struct RecoverCommand: AsyncParsableCommand {
     let keys = try keySettings.map { try KeySource($0, setting: "--encryption-key").read() }
     let rings = try directories.compactMap { directory -> KeyRing? in
       guard let sealed = try KeyRing.Sealed.read(in: directory, files: files) else {
-        let identity = try NodeIdentityFile.read(from: directory, versions: ClusterVersion.known, files: files)
+        let identity = try NodeIdentityFile.read(from: directory, files: files)
         if identity?.isEncrypted == true { throw EncryptionError.missingRing(in: directory) }
         return nil
       }

@@ -79,8 +79,7 @@ struct JSONBTests {
   }
 
   private func stored(_ document: JSONB, isBinary: Bool) -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writesBinaryJSON = isBinary
+    var writer = ByteWriter(writesBinaryJSON: isBinary)
     writer.writeRaw(document)
     return writer.bytes
   }

@@ -102,8 +102,13 @@ struct ValuesTests {
 
   private func sent(_ error: SQLError, withCause: Bool) throws -> SQLError {
     var writer = ByteWriter()
-    writer.writesErrorCauses = withCause
     writer.write(error)
+    if !withCause {
+      // The flag of the cause, and the cause, follow the state and the message.
+      let place = 6 + 1 + error.message.utf8.count
+      writer.bytes[place] &= ~4
+      writer.bytes.remove(at: place + 1)
+    }
     var reader = ByteReader(writer.bytes)
     return try reader.readSQLError()
   }
@@ -116,7 +121,7 @@ struct ValuesTests {
     }
   }
 
-  @Test("An error of cluster version 13 gets its cause from its state and text")
+  @Test("An error that an earlier release has written without a cause gets one from its state and text")
   func derivedCauses() throws {
     let conflict = SQLError.concurrentUpdate(detail: "d")
     for error in [conflict, .changedResult, SQLError(.syntaxError, conflict.message)] {

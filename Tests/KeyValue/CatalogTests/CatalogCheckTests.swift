@@ -90,7 +90,7 @@ struct CatalogCheckTests {
     adoption.objects = origin.catalog.tables.values.filter(\.isStored).sorted { $0.id < $1.id }
     adoption.splits = Dictionary(uniqueKeysWithValues: adoption.objects.map { ($0.id, [[0x80, 0]]) })
     adoption.defersPlacement = true
-    let target = PlannedCatalog(["c.r.a", "c.r.b", "c.r.c"], clusterVersion: ClusterVersion.backups)
+    let target = PlannedCatalog(["c.r.a", "c.r.b", "c.r.c"])
     let planner = CatalogPlanner(
       catalog: target.catalog, counters: target.counters, liveNodes: target.liveNodes, replicationFactor: 3, time: .zero
     )

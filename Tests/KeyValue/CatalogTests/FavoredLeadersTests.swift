@@ -10,7 +10,7 @@ import Testing
 struct FavoredLeadersTests {
   @Test("A node that leads both ranges of a group gives one away, unless load decides", arguments: [true, false])
   func evensOut(isCalm: Bool) throws {
-    var planned = PlannedCatalog((1...5).map { "c.r.z\($0)" }, clusterVersion: ClusterVersion.groupTablets)
+    var planned = PlannedCatalog((1...5).map { "c.r.z\($0)" })
     _ = try planned.table("t", in: "pg_default", sharding: .group(tabletCount: 2))
     let ranges = planned.catalog.tablets.values.sorted { $0.id < $1.id }
     try #require(ranges.count == 2)
@@ -27,7 +27,7 @@ struct FavoredLeadersTests {
   func comesToRest(seed: Seed) throws {
     var random = seed
     let places = (1...7).map { _ in "c.r\(random.next() % 2).z\(random.next() % 3)" }
-    var planned = PlannedCatalog(places, clusterVersion: ClusterVersion.groupTablets)
+    var planned = PlannedCatalog(places)
     _ = try planned.table("t", in: "pg_default", sharding: .group(tabletCount: 6))
     let ranges = planned.catalog.tablets.keys.sorted()
     let nodes = planned.catalog.placementNodes

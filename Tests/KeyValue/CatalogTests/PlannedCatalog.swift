@@ -12,7 +12,7 @@ struct PlannedCatalog {
   var liveNodes: Set<NodeID>
 
   /// - Parameter places: of nodes 1, 2, …, each `cloud.region.zone`.
-  init(_ places: [String], clusterVersion: UInt32 = ClusterVersion.initial) {
+  init(_ places: [String]) {
     var nodes: [NodeID: NodeDescriptor] = [:]
     for (position, place) in places.enumerated() {
       let names = place.split(separator: ".").map(String.init)
@@ -21,7 +21,7 @@ struct PlannedCatalog {
         id: id, cloud: names[0], region: names[1], zone: names[2], rpcAddress: "", sqlAddress: "", httpAddress: "",
         incarnation: 1)
     }
-    catalog = CatalogSnapshot(version: 1, tables: [:], tablets: [:], nodes: nodes, clusterVersion: clusterVersion)
+    catalog = CatalogSnapshot(version: 1, tables: [:], tablets: [:], nodes: nodes)
     liveNodes = Set(nodes.keys)
   }
 
@@ -46,8 +46,7 @@ struct PlannedCatalog {
     }
     tablets = tablets.filter { $0.value.table.map { tables[$0] != nil } ?? true }
     catalog = CatalogSnapshot(
-      version: catalog.version + 1, tables: tables, tablets: tablets, nodes: catalog.nodes, tablespaces: tablespaces,
-      clusterVersion: catalog.clusterVersion)
+      version: catalog.version + 1, tables: tables, tablets: tablets, nodes: catalog.nodes, tablespaces: tablespaces)
   }
 
   mutating func record(_ replicas: [ReplicaDescriptor], of tablet: TabletID) {
@@ -55,7 +54,7 @@ struct PlannedCatalog {
     tablets[tablet]?.replicas = replicas
     catalog = CatalogSnapshot(
       version: catalog.version + 1, tables: catalog.tables, tablets: tablets, nodes: catalog.nodes,
-      tablespaces: catalog.tablespaces, clusterVersion: catalog.clusterVersion)
+      tablespaces: catalog.tablespaces)
   }
 
   mutating func tablespace(_ name: String, _ rule: String) throws(SQLError) {

@@ -110,14 +110,11 @@ import Values
     #expect(show(evaluated.result.returned) == free.map { "\($0)" })
   }
 
-  @Test("A conflict replaces the whole row for cluster version 11, and is refused in any other form")
-  func putOfVersion11() throws {
+  @Test("A tablet refuses to update a row on a conflict")
+  func conflictUpdate() {
     let all = [Assignment(column: 1, value: Make.excludedB), Assignment(column: 2, value: Make.excludedC)]
     let rows = [Make.row(1, "uno", 1), Make.row(3, "tres", 1)]
-    #expect(try writes(.insert(rows: rows, onConflict: .update(all, filter: nil))) == ["1 uno 1", "3 tres 1"])
-    for action in [ConflictAction.update([all[0]], filter: nil), .update(all, filter: Make.c < 15)] {
-      #expect(error(.insert(rows: rows, onConflict: action))?.state == .internalError)
-    }
+    #expect(error(.insert(rows: rows, onConflict: .update(all, filter: nil)))?.state == .internalError)
   }
 
   // MARK: Rules

@@ -49,7 +49,7 @@ struct BacklogTests {
       let piece = piece(after: 10 * number, term: 2)
       let append = Append(previous: piece.previous, entries: [], commit: piece.last, round: 0, horizon: 0)
       let file = Backlog.File(path: "/t/backlog-\(number)", created: 0, pieces: [piece])
-      _ = try files.write(file, of: [append], hasTable: true)
+      _ = try files.write(file, of: [append])
     }
     try disk.truncate("/t/backlog-2", to: disk.size("/t/backlog-2") - 1)
     #expect(try files.restore(in: "/t", endingAt: LogIndex(50)).start == LogIndex(30))
@@ -72,7 +72,7 @@ struct BacklogTests {
     let append = Append(previous: position(19, term: 2), entries: [entry], commit: entry.index, round: 0, horizon: 0)
     let path = "\(directory)/backlog-1"
     let piece = Backlog.Piece(previous: append.previous, last: entry.index, byteCount: value.count)
-    _ = try files.write(Backlog.File(path: path, created: 0, pieces: [piece]), of: [append], hasTable: true)
+    _ = try files.write(Backlog.File(path: path, created: 0, pieces: [piece]), of: [append])
     #expect(try disk.read(path).firstRange(of: value) == nil)
     #expect(try StoreFiles.holdsRows(path) && StoreFiles.inspect(path).keyID == 7)
     #expect(try files.file(at: path).extents?.map(files.append) == [append])

@@ -50,7 +50,7 @@ struct SplitPointTests {
     }
     try store.write(batch, frontier: Frontier(index: 1, term: 1, hybridTime: HybridTime(rawValue: 5)))
     try store.flush()
-    let catalog = CatalogSnapshot(version: 1, tables: [table.id: table], tablets: [:], nodes: [:], clusterVersion: 14)
+    let catalog = CatalogSnapshot(version: 1, tables: [table.id: table], tablets: [:], nodes: [:])
     let cut = try #require(try SplitPoint(store: store, bounds: table.wholeRange, catalog: catalog).key(ifAtLeast: 0))
     #expect(Set(keys.prefix(taggedCount).map { KeyRange.isLess($0, cut) }).count == (isParted ? 2 : 1))
   }

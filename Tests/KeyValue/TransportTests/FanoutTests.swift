@@ -19,7 +19,7 @@ struct FanoutTests {
     }
   }
 
-  private let cluster = Cluster(3, clusterVersion: ClusterVersion.messageGaps)
+  private let cluster = Cluster(3, clusterVersion: ClusterVersion.Gate.messageGaps.version)
 
   private func send(_ topic: UInt8) -> [NodeID]? {
     let transport = cluster[1].transport

@@ -14,7 +14,7 @@ struct BuildStepTests {
     table.version += 1
     revisions.note(.init(version: 1, time: .zero), of: table.id, from: old, to: table, committed: .zero)
     let catalog = CatalogSnapshot(
-      version: 1, tables: [table.id: table], tablets: [:], nodes: [:], clusterVersion: 14, revisions: revisions)
+      version: 1, tables: [table.id: table], tablets: [:], nodes: [:], revisions: revisions)
     return table.version - catalog.oldestWritableVersion(of: table)
   }
 

@@ -7,26 +7,21 @@ import Testing
 /// Clusters and backups that earlier releases have stored. `tools/make-fixture` has made each, with that release's answers.
 extension ClusterTests {
   @Test(
-    "A cluster of an earlier release opens whole, and takes writes", arguments: [(9, false), (11, false), (11, true)])
-  func storedCluster(format: Int, finalizes: Bool) throws {
+    "A cluster of an earlier release is migrated whole, also with kills, and takes writes", arguments: [9, 11],
+    [false, true])
+  func storedCluster(format: Int, isKilled: Bool) throws {
     let fixture = StoredFixture(format: format)
     let cluster = try SharedCluster.scratch("stored")
     defer { _ = try? cluster.destroy() }
     try fixture.unpack("cluster", as: cluster)
-    func storedFormats() throws -> [Int] {
-      try (1...3).map { Int(try Data(contentsOf: cluster.directory.appendingPathComponent("node\($0)/identity"))[8]) }
-    }
+    func storedFormats() throws -> [Int] { try (1...3).map { try storedFormat(of: $0, in: cluster) } }
     try #require(try storedFormats() == [format, format, format])
 
-    try cluster.start()
-    if format == 9 {
-      #expect(try storedFormats().allSatisfy { $0 > format }, "the earlier release has to refuse the directories")
-    } else {
-      #expect(try storedFormats() == [format, format, format], "the nodes can go back until the upgrade is finalized")
-      try fixture.expectTranscript("tablets", port: cluster.sqlPort)
-    }
+    try start(cluster, withKills: isKilled)
+    #expect(try storedFormats() == [14, 14, 14], "the earlier release has to refuse the directories")
+    if format > 9 { try fixture.expectTranscript("tablets", port: cluster.sqlPort) }
     try fixture.expectTranscript("reads", port: cluster.sqlPort)
-    if finalizes { try run(["upgrade", "finalize", "--http", "127.0.0.1:\(cluster.sqlPort + 3_000)"], with: cluster) }
+    if isKilled { try run(["upgrade", "finalize", "--http", "127.0.0.1:\(cluster.sqlPort + 3_000)"], with: cluster) }
     // The stop flushes what came from the old log, in today's formats.
     try cluster.stop()
     try cluster.start()
@@ -37,8 +32,8 @@ extension ClusterTests {
 
   @Test(
     "An encrypted cluster of an earlier release keeps its slot and its standby through an upgrade",
-    arguments: [12, 13, 14])
-  func storedClusterWithStandby(format: Int) throws {
+    arguments: [12, 13, 14], [false, true])
+  func storedClusterWithStandby(format: Int, isKilled: Bool) throws {
     let fixture = StoredFixture(format: format)
     var primary = try SharedCluster.scratch("stored-primary")
     defer { _ = try? primary.destroy() }
@@ -46,8 +41,7 @@ extension ClusterTests {
     let skew = try Date("2025-01-01T01:00:00Z", strategy: .iso8601).timeIntervalSinceNow
     primary.environment["APUS_WALL_SKEW_US"] = "\(Int(skew * 1e6))"
     try fixture.unpack("cluster", as: primary)
-    try primary.start()
-    #expect(try primary.metric("apus_cluster_version", of: 1) == Double(format))
+    try start(primary, withKills: isKilled)
     for name in ["tablets", "reads", "own-reads", "slot"] { try fixture.expectTranscript(name, port: primary.sqlPort) }
 
     var standby = try SharedCluster.scratch("stored-standby")
@@ -58,7 +52,7 @@ extension ClusterTests {
     standby.environment["PGSERVICEFILE"] = services.path
     try fixture.unpack("standby", as: standby)
     try "[primary]\nhost=127.0.0.1\nport=\(primary.sqlPort)\n".write(to: services, atomically: false, encoding: .utf8)
-    try standby.start()
+    try start(standby, withKills: isKilled)
     func awaitStandby(loggedRows: Int) throws {
       let session = try PostgresConnection(standby.targets[0])
       try Wait.until("the standby follows", seconds: 60) {
@@ -119,6 +113,22 @@ extension ClusterTests {
     try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster)
   }
 
+  @Test("Indexes, reference tables and sorted sets in the forms of versions 11 and 12 serve after the migration")
+  func storedObjects() throws {
+    let fixture = StoredFixture(format: 12)
+    var cluster = try SharedCluster.scratch("objects")
+    defer { _ = try? cluster.destroy() }
+    cluster.nodes = 1
+    try fixture.unpack("objects", as: cluster)
+    try start(cluster, withKills: false)
+    try fixture.expectTranscript("objects-use", port: cluster.sqlPort)
+    let session = try PostgresConnection(cluster.targets[0])
+    try Wait.until("the sorted set gets its index", seconds: 60) {
+      try session.execute("SELECT max(position) FROM kv0.data").rows == [["2"]]
+    }
+    try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster)
+  }
+
   @Test("apus recover keeps the last rows of an earlier release, whose idle tablets did not log a later definition")
   func recoveredDirectory() throws {
     var cluster = try SharedCluster.scratch("recovered")
@@ -139,6 +149,36 @@ extension ClusterTests {
     try cluster.start()
     let counts = "SELECT (SELECT count(*) FROM idle), (SELECT count(*) FROM busy)"
     #expect(try PostgresConnection(cluster.targets[0]).execute(counts).rows == [["10", "10"]])
+  }
+
+  /// Starts a stored cluster, and expects it to serve at version 14.
+  /// - Parameter withKills: all nodes die when the first has marked its directory, and again when it has caught up with the catalog.
+  private func start(_ cluster: LocalCluster, withKills: Bool) throws {
+    let log = cluster.directory.appendingPathComponent("node1/apus.log")
+    if withKills, try storedFormat(of: 1, in: cluster) < 14 {
+      try kill(cluster) { try storedFormat(of: 1, in: cluster) == 14 }
+      try kill(cluster) { (try? String(contentsOf: log, encoding: .utf8))?.contains("the migration begins") == true }
+    }
+    try cluster.start()
+    #expect(try cluster.metric("apus_cluster_version", of: 1) == 14)
+  }
+
+  /// Begins to start a cluster, and kills its nodes as soon as a condition holds.
+  private func kill(_ cluster: LocalCluster, when isDue: () throws -> Bool) throws {
+    let starter = Thread { _ = try? cluster.start() }
+    starter.start()
+    while try !isDue(), !starter.isFinished { usleep(1_000) }
+    try #require(try isDue())
+    repeat {
+      cluster.killAll()
+      usleep(10_000)
+    } while !starter.isFinished || (1...cluster.nodes).contains(where: cluster.isRunning)
+  }
+
+  /// An encrypted directory adds 1000 to its format.
+  private func storedFormat(of node: Int, in cluster: LocalCluster) throws -> Int {
+    let identity = try Data(contentsOf: cluster.directory.appendingPathComponent("node\(node)/identity"))
+    return (Int(identity[8]) + Int(identity[9]) << 8) % 1000
   }
 
   /// Runs a command of `apus` that has to succeed.

@@ -4,7 +4,7 @@ import Keys
 import Schema
 import Values
 
-/// The definitions that need `ClusterVersion.applications`.
+/// What applications define beyond tables, views and functions in SQL.
 extension Sample {
   static func applicationObjects() -> [(String, CatalogRecord)] {
     func object(_ kind: ObjectKind) -> TableDescriptor {

@@ -45,7 +45,8 @@ extension Sample {
     let sample = try file("identity") { directory, isNew in
       var file = try NodeIdentityFile.open(
         directory: directory.path, cluster: ClusterID(high: 8, low: 9), node: NodeID(2), members: isNew ? members : [:],
-        versions: ClusterVersion.known.upperBound...ClusterVersion.known.upperBound, runtime: directory.runtime)
+        runtime: directory.runtime)
+      try file.raiseFormat(to: ClusterVersion.known.upperBound, files: directory.runtime.files)
       if isNew { try file.join(founders, files: directory.runtime.files) }
       #expect(file.members == members && file.founders == founders && file.format == Format.directory.version)
     }
@@ -81,7 +82,7 @@ extension Sample {
       let path = "\(directory.path)/backlog-1"
       let piece = Backlog.Piece(previous: previous, last: entry.index, byteCount: 2)
       if isNew {
-        _ = try files.write(Backlog.File(path: path, created: 7, pieces: [piece]), of: appends, hasTable: true)
+        _ = try files.write(Backlog.File(path: path, created: 7, pieces: [piece]), of: appends)
       }
       let found = try files.file(at: path)
       #expect(try found.created == 7 && found.extents?.map(files.append) == appends)

@@ -1,6 +1,6 @@
 import Coding
 import Foundation
-import Tablet
+import Keys
 import Testing
 
 /// Run with `APUS_RECORD_FORMATS=1` to record today's samples. The page of `Coding` says how to change a format.
@@ -30,22 +30,10 @@ struct FormatSampleTests {
     }
   }
 
-  @Test("read a whole statement of cluster version 11 as one to decline")
-  func wholeStatementsOfVersion11() throws {
-    let recorded = try Recording.all(of: .nodeProtocol).filter { $0.release == 11 }.flatMap(\.samples)
-    let requests = try recorded.filter { $0.name.contains("whole statement") }.map {
-      try MutateRequest(decoding: $0.bytes)
-    }
-    #expect(requests.map(\.whole?.mustDecline) == [true, true, true])
-  }
-
-  @Test("read the SQL programs of cluster version 12 as requests to decline")
-  func programsOfVersion12() throws {
-    let recorded = try Recording.all(of: .nodeProtocol).filter { $0.release == 12 }.flatMap(\.samples)
-    let requests = try recorded.filter { ["step with a program", "held keys with an upsert"].contains($0.name) }.map {
-      try MutateRequest(decoding: $0.bytes)
-    }
-    #expect(requests.map(\.whole?.mustDecline) == [true, true])
+  @Test("have no gate that is older than the last release", arguments: ClusterVersion.Gate.allCases)
+  func gates(gate: ClusterVersion.Gate) {
+    #expect(ClusterVersion.known.count <= 2, "raise ClusterVersion.oldest to the version of the last release")
+    #expect(gate.version > ClusterVersion.oldest, "every cluster has \(gate): delete the gate, and its fallback")
   }
 
   @Test("read what every earlier release has stored", arguments: Format.allCases.filter(\.isStored))

@@ -7,7 +7,7 @@ import Raft
 import Schema
 import Tablet
 
-/// What needs `ClusterVersion.globalTables` or `displacedTables`.
+/// Global tables, and tables that have lost their names.
 extension Sample {
   static func globalRecords() throws -> [Sample] {
     var node = Example.node

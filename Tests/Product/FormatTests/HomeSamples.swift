@@ -40,9 +40,9 @@ extension Sample {
     let step = TransactionRequest(tablet: TabletID(7), transaction: id, epoch: 11, step: .commit(commit))
     return [
       Sample("statement for a home", bytes: sent) { try SentStatement(decoding: $0).encoded() },
-      Sample("report of a home", bytes: report) { try StatementReport(decoding: $0).encoded(clusterVersion: 13) },
+      Sample("report of a home", bytes: report) { try StatementReport(decoding: $0).encoded() },
       Sample("report of an error with its cause", bytes: failure) {
-        try StatementReport(decoding: $0).encoded(clusterVersion: 14)
+        try StatementReport(decoding: $0).encoded()
       },
       Sample("loan", bytes: loan) { try Loan(decoding: $0).encoded() },
       Sample("return of a loan", bytes: returned) {

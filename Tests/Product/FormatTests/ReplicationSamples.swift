@@ -3,9 +3,9 @@ import Keys
 import MVCC
 import Schema
 
-/// What needs `ClusterVersion.changes`.
+/// Publications, subscriptions and slots.
 extension Sample {
-  /// What needs `ClusterVersion.steps`.
+  /// The records of the steps of writes.
   static func steps() throws -> [Sample] {
     var step = RowStep(transaction: 0x1234, number: 2)
     step.place = 3

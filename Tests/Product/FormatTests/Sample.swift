@@ -1,4 +1,5 @@
 import Coding
+import Testing
 
 /// One value of a format, as this release writes it. A name stays for ever: recorded bytes of earlier releases are read by it.
 struct Sample {
@@ -27,6 +28,15 @@ struct Sample {
       let value = try read(&reader)
       guard reader.isAtEnd else { throw CodingError.malformed(what: "length of the sample") }
       return try encode(value)
+    }
+  }
+
+  /// A form that this release reads, and no longer writes. Its bytes are the recorded ones.
+  init(old name: String, of format: Format, read: @escaping ([UInt8]) throws -> Void) throws {
+    let recorded = try Recording.all(of: format).flatMap(\.samples).last { $0.name == name }
+    self.init(name, bytes: try #require(recorded).bytes) { bytes in
+      try read(bytes)
+      return bytes
     }
   }
 

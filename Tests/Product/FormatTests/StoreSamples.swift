@@ -142,13 +142,11 @@ extension Sample {
   }
 
   static func rows() throws -> [Sample] {
-    func row(_ name: String, _ row: Row, in table: TableDescriptor, version: UInt32 = ClusterVersion.initial) throws
-      -> Sample
-    {
+    func row(_ name: String, _ row: Row, in table: TableDescriptor) throws -> Sample {
       let codec = RowCodec(table: table)
       func encode(_ row: Row) throws -> [UInt8] {
         var bytes: [UInt8] = []
-        try codec.encode(row, into: &bytes, clusterVersion: version)
+        try codec.encode(row, into: &bytes)
         return bytes
       }
       return Sample(name, bytes: try encode(row)) { bytes in try encode(codec.decode(bytes.span)) }
@@ -160,10 +158,16 @@ extension Sample {
       try JSONB(parsing: #"{"b": -1.50, "aa": [null, true, false, 1e20, {}], "c": "\#(long)"}"#))
     let documents = try row(
       "binary jsonb", [.int4(1), document, .array(ArrayValue([.jsonb(.null)], of: .jsonb))],
-      in: Example.table([.int4, .jsonb, SQLType(try #require(TypeKind.jsonb.array))]),
-      version: ClusterVersion.binaryJSON)
-    return try Example.values().map { try row($0.name, [.int4(1), $0.value], in: Example.table([.int4, $0.type])) }
-      + [row("long, after a dropped column", [.int4(1), .text(long)], in: sparse), documents]
+      in: Example.table([.int4, .jsonb, SQLType(try #require(TypeKind.jsonb.array))]))
+    let values = try Example.values().map { example in
+      let table = Example.table([.int4, example.type])
+      guard example.type == .jsonb else { return try row(example.name, [.int4(1), example.value], in: table) }
+      return try Sample(old: example.name, of: .row) { bytes in
+        let row = try RowCodec(table: table).decode(bytes.span)
+        #expect(row[1].isIdentical(to: example.value))
+      }
+    }
+    return try values + [row("long, after a dropped column", [.int4(1), .text(long)], in: sparse), documents]
   }
 
   static func mutationResults() throws -> [Sample] {

@@ -25,8 +25,8 @@ extension Sample {
       let bytes = postings.flatMap { $0.term + ($0.payload ?? []) }
       return Sample("entry of \(name) \(model == nil ? "without" : "with") a model", bytes: bytes) { $0 }
     }
-    func trained(_ name: String, by method: any NearestMethod, at version: UInt32) throws -> Sample {
-      let trainer = method.trainer(memoryBytesMax: 1 << 20, clusterVersion: version)
+    func trained(_ name: String, by method: any NearestMethod) throws -> Sample {
+      let trainer = method.trainer(memoryBytesMax: 1 << 20)
       for number in 0..<130 { trainer.add(try vector(number, of: 3, as: .vector)) }
       while trainer.step() {}
       return Sample(name, bytes: try #require(trainer.model)) { bytes in
@@ -35,10 +35,10 @@ extension Sample {
       }
     }
     let (small, _) = try method("vector_l2_ops", 3)
-    let stored = try trained("model", by: small, at: ClusterVersion.vectors)
+    let stored = try Sample(old: "model", of: .vectorModel) { _ = try small.model(from: $0) }
     let model = try small.model(from: stored.bytes)
     let (cosine, _) = try method("vector_cosine_ops", 3)
-    let keeping = try trained("model that keeps zeros", by: cosine, at: ClusterVersion.zeroVectors)
+    let keeping = try trained("model that keeps zeros", by: cosine)
     let zeros = try cosine.postings(
       of: [.bytes(try FloatVector([0, 0, 0], as: .vector).held)], by: try cosine.model(from: keeping.bytes))
     let ofZeros = Sample("entry of zeros", bytes: zeros.flatMap { $0.term + ($0.payload ?? []) }) { $0 }

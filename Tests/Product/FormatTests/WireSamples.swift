@@ -155,9 +155,9 @@ extension Sample {
     var ofPartition = SQLError(.checkViolation, "m")
     ofPartition.partition = 3
     let answers: KeyValuePairs<String, TabletAnswer<TransactionAnswer>> = [
-      "failed in a partition": .failed(ofPartition),
+      "error in a partition": .failed(ofPartition),
       "done": .done(.done), "time": .done(.time(Example.time)), "committed": .done(.status(.committed(Example.time))),
-      "unprepared": .done(.unprepared), "failed": .failed(SQLError(.internalError, "m", detail: "d", hint: "h")),
+      "unprepared": .done(.unprepared), "error": .failed(SQLError(.internalError, "m", detail: "d", hint: "h")),
       "not leader": .notLeader(hint: NodeID(2)), "not ready": .notReady, "no room": .noRoom, "moved": .moved,
       "unknown tablet": .unknownTablet, "schema mismatch": .schemaMismatch(version: 3),
       "outcome unknown": .outcomeUnknown, "split": .done(.split([TabletID(1_007)])),
@@ -321,19 +321,19 @@ extension Sample {
       "timeout now": .timeoutNow(round: 7), "read request": .readRequest(request: 7),
       "read reply": .readReply(request: 7, position: position),
     ]
-    func sample(_ name: String, _ body: Message.Body, clusterVersion: UInt32, closed: Served? = nil) -> Sample {
+    func sample(_ name: String, _ body: Message.Body, commonIndex: LogIndex? = nil, closed: Served? = nil) -> Sample {
       let envelope = TurnOutput.Envelope(
         tablet: TabletID(1_005), from: ReplicaID(1), to: ReplicaID(2), message: Message(term: Term(6), body: body),
-        senderRests: true, commonIndex: LogIndex(5), closed: closed)
-      return Sample(name, bytes: RaftFrame.encode([envelope], clusterVersion: clusterVersion)) {
-        RaftFrame.encode(try RaftFrame.decode($0)[...], clusterVersion: clusterVersion)
+        senderRests: true, commonIndex: commonIndex, closed: closed)
+      return Sample(name, bytes: RaftFrame.encode([envelope])) {
+        RaftFrame.encode(try RaftFrame.decode($0)[...])
       }
     }
     var reader = ByteReader([1, 2, 3, 4, 5, 6, 7, 8, 9])
     let closed = try? Served(from: &reader)
-    return bodies.map { sample($0, $1, clusterVersion: 12) }
-      + [sample("closed time", .timeoutNow(round: 7), clusterVersion: 13, closed: closed)]
-      + [sample("common index", .timeoutNow(round: 7), clusterVersion: 13)]
+    return bodies.map { sample($0, $1) }
+      + [sample("closed time", .timeoutNow(round: 7), commonIndex: LogIndex(5), closed: closed)]
+      + [sample("common index", .timeoutNow(round: 7), commonIndex: LogIndex(5))]
   }
 
   private static func aggregate(_ oid: UInt32, as type: SQLType) -> AggregateCall {

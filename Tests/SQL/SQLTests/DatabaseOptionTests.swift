@@ -12,7 +12,6 @@ import Values
 
     init() {
       plane = MemoryDataPlane()
-      plane.begin(atClusterVersion: ClusterVersion.databaseLocales)
       factory = SQLSessionFactory(dataPlane: plane, clock: TestClock(), random: SeededSource(1))
     }
 

@@ -3,11 +3,15 @@ import Schema
 import Testing
 
 @Suite("Objects from before cluster version 12") struct EarlierObjectTests {
+  /// Its distributed tables are in no group, as those releases have left them.
   private func upgraded(after definitions: String) async throws -> TestSession {
     let session = try await TestSession()
     let said = await session.transcript(definitions)
     try #require(!said.contains("ERROR"), "\(said)")
-    session.plane.upgrade(to: ClusterVersion.partPlaces)
+    for var table in session.plane.catalog.tables.values where table.keyLayout.colocation != nil {
+      table.keyLayout.colocation = nil
+      _ = try await session.plane.change(.redefine(table), deadline: nil)
+    }
     return session
   }
 
@@ -33,40 +37,6 @@ import Testing
     }
     #expect(await session.transcript(changed) == "name:name\nlow_a_idx\nSELECT 1")
     #expect(session.plane.catalog.tables.values.map(\.partPlaces.count).max() == 4 + 128)
-  }
-
-  @Test("An index on lower of a column with the collation C still serves statements")
-  func caseOfAllLetters() async throws {
-    let session = try await upgraded(
-      after: #"CREATE TABLE t (w text COLLATE "C"); CREATE UNIQUE INDEX i ON t (lower(w)); INSERT INTO t VALUES ('É')"#)
-    #expect(await session.transcript("INSERT INTO t VALUES ('é') ON CONFLICT (lower(w)) DO NOTHING") == "INSERT 0 0")
-    let query = "SELECT lower(w) FROM t WHERE lower(w) = 'É'"
-    #expect(await session.transcript("EXPLAIN \(query)").contains("using i on t"))
-    #expect(await session.transcript(query) == "lower:text\nÉ\nSELECT 1")
-  }
-
-  @Test("An index that calls a function in the default collation changes no answer, and ON CONFLICT finds it")
-  func functionInDefaultCollation() async throws {
-    let session = try await upgraded(
-      after: #"""
-        CREATE FUNCTION masked(a text) RETURNS text LANGUAGE sql IMMUTABLE AS $$ SELECT regexp_replace(a, '\w', 'x') $$;
-        CREATE TABLE t (w text COLLATE "C"); CREATE UNIQUE INDEX i ON t (masked(w)); INSERT INTO t VALUES ('é')
-        """#)
-    #expect(await session.transcript("INSERT INTO t VALUES ('é') ON CONFLICT (masked(w)) DO NOTHING") == "INSERT 0 0")
-    #expect(await session.transcript("SELECT w FROM t WHERE masked(w) = 'é'") == "w:text\né\nSELECT 1")
-    #expect(await session.transcript("SELECT w FROM t WHERE masked(w) = 'x'") == "w:text\nSELECT 0")
-  }
-
-  @Test("An index on lower with COLLATE \"C\" still serves statements")
-  func caseWithCollation() async throws {
-    let session = try await upgraded(
-      after: #"CREATE TABLE t (w text); CREATE UNIQUE INDEX i ON t (lower(w COLLATE "C")); INSERT INTO t VALUES ('É')"#)
-    let upsert = #"INSERT INTO t VALUES ('É') ON CONFLICT (lower(w COLLATE "C")) DO NOTHING"#
-    #expect(await session.transcript(upsert) == "INSERT 0 0")
-    let query = #"SELECT w FROM t WHERE lower(w COLLATE "C") = "#
-    #expect(await session.transcript("EXPLAIN \(query) 'É'").contains("using i on t"))
-    #expect(await session.transcript("\(query) 'É'") == "w:text\nÉ\nSELECT 1")
-    #expect(await session.transcript("\(query) 'é'") == "w:text\nSELECT 0")
   }
 
   @Test("Only its owner puts a distributed table into a group")

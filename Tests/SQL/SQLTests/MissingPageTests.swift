@@ -13,9 +13,7 @@ import Values
 
   @Test("The page of what is missing is up to date")
   func page() async throws {
-    let plane = MemoryDataPlane()
-    plane.begin(atClusterVersion: ClusterVersion.points)
-    let session = try await TestSession(plane: plane)
+    let session = try await TestSession()
     func isRefused(_ query: String) async -> Bool {
       // One that yields rows of several columns can be asked for in FROM.
       for start in ["SELECT", "SELECT * FROM"] {

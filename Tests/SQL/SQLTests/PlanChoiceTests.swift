@@ -97,9 +97,7 @@ import Testing
   ]
 
   private func begin() async throws -> TestSession {
-    let plane = MemoryDataPlane()
-    plane.begin(atClusterVersion: ClusterVersion.physicalPlans)
-    let session = try await TestSession(plane: plane)
+    let session = try await TestSession()
     for statement in Self.schema { try #require(await !session.transcript(statement).contains("ERROR")) }
     return session
   }

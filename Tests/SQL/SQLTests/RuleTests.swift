@@ -51,7 +51,7 @@ import Testing
 
   private func begin() async throws -> TestSession {
     let plane = MemoryDataPlane()
-    plane.begin(atClusterVersion: ClusterVersion.physicalPlans, regions: ["eu", "us", "us"])
+    plane.begin(atClusterVersion: ClusterVersion.oldest, regions: ["eu", "us", "us"])
     let session = try await TestSession(plane: plane)
     for statement in try String(contentsOf: Self.directory.appending(path: "schema.sql"), encoding: .utf8).split(
       separator: "\n")

@@ -9,9 +9,7 @@ import Testing
   private static let takeClaim = "SELECT set_config('request.jwt.claim.sub', 'bob', true)"
 
   init() async throws {
-    let plane = MemoryDataPlane()
-    plane.begin(atClusterVersion: ClusterVersion.membershipOptions)
-    admin = try await TestSession(plane: plane)
+    admin = try await TestSession()
     let answer = await admin.transcript(
       """
       CREATE ROLE authenticator NOINHERIT; CREATE USER member ROLE authenticator; CREATE USER clerk;

@@ -55,7 +55,7 @@ import Testing
 }
 
 extension MemoryDataPlane {
-  /// A script runs at cluster version 11, unless it begins with a line such as `# Cluster version 12.`
+  /// A script runs at the cluster version of the last release, unless it begins with a line such as `# Cluster version 15.`
   @discardableResult
   func ready(for script: String) -> MemoryDataPlane {
     for version in ClusterVersion.known where script.hasPrefix("# Cluster version \(version).") {

@@ -109,30 +109,17 @@ struct AdvisoryLockTests {
     #expect(tabletCount == 2)
   }
 
-  @Test(
-    "belong to a database, and one from before cluster version 12 holds in all until it is released",
-    arguments: [12, 13])
-  func databases(version: UInt32) throws {
+  @Test("belong to a database")
+  func databases() throws {
     let cluster = SimulatedCluster(seed: 4)
-    for node in cluster.members { cluster.versions[node] = 10...11 }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
-    for node in cluster.members {
-      cluster.crash(node)
-      cluster.versions[node] = 10...version
-      try cluster.start(node)
-    }
-    cluster.advance(seconds: 5)
     let first = try OpenSession(on: 1, of: cluster)
     try first.run("CREATE DATABASE other")
     let (second, third) = (
       try OpenSession(on: 2, of: cluster, database: "other"), try OpenSession(on: 3, of: cluster, database: "other")
     )
     let attempt = "SELECT pg_try_advisory_lock(7)::int::int8"
-    #expect(try first.run(attempt) == "1" && second.run(attempt) == "0")
-    _ = try cluster.run(on: 1) { try await $0.run("SELECT apus_finalize_upgrade(\(version))", timeout: "30s") }
-    #expect(try second.run(attempt) == "0")
-    #expect(try first.run("SELECT pg_advisory_unlock(7)::int::int8") == "1")
     #expect(try [first, second, third].map { try $0.run(attempt) } == ["1", "1", "0"])
   }
 

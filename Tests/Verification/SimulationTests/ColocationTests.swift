@@ -16,14 +16,13 @@ struct ColocationTests {
     let cluster: SimulatedCluster
     let watch: ClusterWatch
 
-    init(size: Int, version: UInt32? = nil, spills: Bool = false, seed: UInt64 = 1, _ statements: String...) throws {
+    init(size: Int, spills: Bool = false, seed: UInt64 = 1, _ statements: String...) throws {
       cluster = SimulatedCluster(seed: seed, size: size)
       cluster.tuneTablets = {
         ($0.preferenceTicks, $0.workTicks, $0.preferencePauseNanoseconds) = (2, 10, 2_000_000_000)
         $0.spillBytes = spills ? 1 : 64 << 20
         $0.crowdedSpillBytes = $0.spillBytes
       }
-      for node in cluster.members { cluster.versions[node] = version.map { ClusterVersion.initial...$0 } }
       cluster.tuneRouter = { $0.inlineCommitBytesMax = 1 << 20 }
       watch = ClusterWatch(cluster)
       try cluster.startAll()
@@ -145,21 +144,18 @@ struct ColocationTests {
     try scene.watch.checkStores()
   }
 
-  @Test("A group of cluster version 12 is converted beside an open writer, and through a crash of all nodes")
+  @Test("A table outside of its group's tablets moves there beside an open writer, and through a crash of all nodes")
   func converts() throws {
-    let scene = try Scene(size: 3, version: 12, Self.tenants, "INSERT INTO b TABLE a")
-    for node in scene.cluster.members {
-      scene.cluster.crash(node)
-      scene.cluster.versions[node] = nil
-      try scene.cluster.start(node)
-    }
+    let scene = try Scene(
+      size: 3, Self.tenants, "INSERT INTO b TABLE a",
+      "SELECT update_distributed_table_colocation('b', colocate_with => 'none')")
     try scene.watch.settle()
     let writer = try OpenSession(on: 2, of: scene.cluster)
-    try writer.run("BEGIN; DELETE FROM a WHERE id = 1")
-    try scene.run("SELECT apus_finalize_upgrade(13)")
+    try writer.run("BEGIN; DELETE FROM b WHERE id = 1")
+    try scene.cluster.makeStray("b", inGroupOf: "a")
     try scene.wait { !scene.catalog.pending.isEmpty }
-    try scene.run("SET lock_timeout = 1; DELETE FROM a WHERE id = 20")
-    #expect(scene.ranges.count == 12)
+    try scene.run("SET lock_timeout = 1; DELETE FROM b WHERE id = 20")
+    #expect(scene.ranges.count == 6)
     for node in scene.cluster.members { scene.cluster.crash(node) }
     try scene.cluster.startAll()
     try scene.watch.settle()

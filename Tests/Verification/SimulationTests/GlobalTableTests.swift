@@ -15,10 +15,9 @@ struct GlobalTableTests {
     let near: Int
     let third: Int
 
-    init(version: UInt32? = nil, loops: Int = 1) throws {
+    init(loops: Int = 1) throws {
       for node in cluster.members {
         cluster.regions[node] = "r\(node)"
-        cluster.versions[node] = version.map { ClusterVersion.initial...$0 }
       }
       cluster.loops = { _ in loops }
       cluster.tuneTablets = {
@@ -146,23 +145,5 @@ struct GlobalTableTests {
     scene.cluster.advance(seconds: 1)
     try parent.run("DELETE FROM prices WHERE id = 2; COMMIT")
     #expect(try state(insert) == "23503")
-  }
-
-  @Test("of cluster version 12 is read locally after the upgrade, and referred to once it is declared again")
-  func upgrades() throws {
-    let scene = try Scene(version: 12)
-    #expect(try scene.trips(of: Self.price, on: scene.near) == 1)
-    for node in scene.cluster.members {
-      scene.cluster.crash(node)
-      scene.cluster.versions[node] = nil
-      try scene.cluster.start(node)
-    }
-    scene.cluster.advance(seconds: 5)
-    let session = try scene.session(on: scene.near)
-    try session.run("SELECT apus_finalize_upgrade(13)")
-    scene.cluster.advance(seconds: 2)
-    for node in scene.cluster.members { #expect(try scene.trips(of: Self.price, on: node) == 0) }
-    try session.run("SELECT create_reference_table('prices')")
-    #expect(try scene.trips(of: Self.order, on: scene.near) == 0)
   }
 }

@@ -144,7 +144,7 @@ struct HeldSequenceTests {
   @Test("of an earlier release ascend once the upgrade is finalized")
   func upgrade() throws {
     let old = SimulatedCluster(seed: 1)
-    for node in old.members { old.versions[node] = ClusterVersion.initial...ClusterVersion.heldSequences - 1 }
+    for node in old.members { old.versions[node] = ClusterVersion.oldest...ClusterVersion.oldest }
     try old.startAll()
     try ClusterWatch(old).settle()
     try OpenSession(on: 1, of: old).run("CREATE TABLE posts (id bigserial PRIMARY KEY, n int8)")
@@ -156,7 +156,7 @@ struct HeldSequenceTests {
     }
     let sessions = try old.members.map { try OpenSession(on: $0, of: old) }
     #expect(try values(through: sessions) == [1, 101, 201, 2, 102, 202])
-    try sessions[0].run("DO $$ BEGIN PERFORM apus_finalize_upgrade(\(ClusterVersion.heldSequences)); END $$")
+    try sessions[0].run("DO $$ BEGIN PERFORM apus_finalize_upgrade(\(ClusterVersion.known.upperBound)); END $$")
     #expect(try values(through: sessions) == Array(203...208))
   }
 }

@@ -157,19 +157,6 @@ struct LostPartitionTests {
     }
     #expect(counts == [1, 103, 103])
   }
-
-  @Test("lose their rows one by one below cluster version 11")
-  func beforeUpgrade() throws {
-    let old = SimulatedCluster(seed: 5)
-    for node in old.members { old.versions[node] = ClusterVersion.initial...ClusterVersion.initial }
-    let (cluster, _, session) = try begin(old, historySeconds: 600)
-    try session.run("TRUNCATE p1; DROP TABLE p2")
-    cluster.advance(seconds: 2)
-    // A tombstone for each row and each entry.
-    #expect(try storedCount(in: storages(in: cluster), on: 1, of: cluster) == 408)
-    #expect(try cluster.run(on: 1) { $0.catalog.current.retired.isEmpty })
-    #expect(try session.run(Self.counts) == "0 0")
-  }
 }
 
 /// The files of backups, in memory.

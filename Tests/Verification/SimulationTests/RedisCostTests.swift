@@ -10,8 +10,7 @@ struct RedisCostTests {
   private struct Scene {
     let cluster = SimulatedCluster(seed: 47, size: 1)
 
-    init(version: UInt32? = nil) throws {
-      cluster.versions[1] = version.map { ClusterVersion.initial...$0 }
+    init() throws {
       try cluster.startAll()
       try ClusterWatch(cluster).settle()
       try run("EXISTS x")
@@ -115,25 +114,16 @@ struct RedisCostTests {
     #expect(try scene.sql("SELECT count(*) FROM kv0.keys") == "0")
   }
 
-  @Test("fields expire from cluster version 14 on, when the sweeper has converted the views")
+  @Test("fields expire in a schema of cluster version 13, when the sweeper has converted its views")
   func expiringFieldsAfterAnUpgrade() throws {
-    let scene = try Scene(version: 13)
+    let scene = try Scene()
     try scene.sql(
       """
       DROP FUNCTION kv0.storage_format;
       CREATE OR REPLACE VIEW kv0.hashes AS SELECT h.key, m.member AS field, m.value
       FROM kv0.data h JOIN kv0.data m ON m.generation = abs(h.members)
       """)
-    let counters = try scene.front { $0.counters }
-    let before = counters[.transactions]
     #expect(try scene.run("HSET h a 1 b 2; HGETDEL h FIELDS 1 b") == ["2", "2"])
-    #expect(counters[.transactions] == before + 1, "an older node may lead")
-    #expect(try scene.run("HEXPIRE h 900 FIELDS 1 a")[0].contains("need cluster version 14"))
-    scene.cluster.crash(1)
-    scene.cluster.versions[1] = nil
-    try scene.cluster.start(1)
-    scene.cluster.advance(seconds: 5)
-    try scene.sql("SELECT apus_finalize_upgrade(14)")
     _ = try scene.front { try await $0.sweep() }
     #expect(try scene.run("HEXPIRE h 900 FIELDS 1 a") == ["1"])
     #expect(try scene.sql("SELECT count(*), kv0.storage_format()::int8 FROM kv0.hashes") == "1 14")
@@ -295,10 +285,9 @@ struct RedisCostTests {
     #expect(try Set(scene.run("SPOP s 100")).count == 100)
   }
 
-  @Test("sorted sets of cluster version 12 get their index after the upgrade, and its schemas keep whole strings")
+  @Test("schemas of cluster version 12 keep whole strings")
   func upgrade() throws {
-    let scene = try Scene(version: 12)
-    try scene.run("ZADD z \(pairs(0..<1_300)); SETRANGE s 39999 z")
+    let scene = try Scene()
     try scene.sql(
       """
       CREATE OR REPLACE VIEW kv0.strings AS SELECT h.key, h.value, now() AS expires_at FROM kv0.data h WHERE h.type = 1;
@@ -308,18 +297,10 @@ struct RedisCostTests {
       WHERE h.key = $1 AND h.generation = 0 AND h.member = ''::bytea AND h.type = 1 AND (h.expires_at IS NULL OR \
       h.expires_at >= (extract(epoch FROM statement_timestamp()) * 1000)::int8)$$
       """)
-    _ = try scene.front { try await $0.sweep() }
-    #expect(try scene.sql("SELECT count(*), max(position) FROM kv0.data") == "2602 0")
-    scene.cluster.crash(1)
-    scene.cluster.versions[1] = nil
-    try scene.cluster.start(1)
-    scene.cluster.advance(seconds: 5)
-    try scene.sql("SELECT apus_finalize_upgrade(13)")
     let lengths = "SELECT length(value)::int8, length(kv0.get(key))::int8 FROM kv0.strings"
-    #expect(try scene.run("ZADD z 1300 1300; ZRANK z 1200; APPEND s a") == ["1", "1200", "40001"])
+    #expect(try scene.run("SETRANGE s 39999 z; APPEND s a") == ["40000", "40001"])
     #expect(try scene.sql(lengths) == "40001 40001")
     _ = try scene.front { try await $0.sweep() }
-    try scene.expectRanks(of: "z", Array(0...1_300))
     try scene.run("APPEND s b")
     #expect(try scene.run("GETRANGE s -3 -1") == ["zab"])
     #expect(try scene.sql("SELECT max(length(value))::int8 FROM kv0.data") == "40002")

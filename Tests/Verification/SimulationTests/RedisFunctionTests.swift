@@ -11,10 +11,9 @@ struct RedisFunctionTests {
   private struct Scene {
     let cluster = SimulatedCluster(seed: 47, size: 3)
 
-    init(version: UInt32? = nil, east: String = "east") throws {
+    init(east: String = "east") throws {
       for node in cluster.members {
         cluster.regions[node] = node == 3 ? east : "west"
-        cluster.versions[node] = version.map { ClusterVersion.initial...$0 }
       }
       try cluster.startAll()
       try ClusterWatch(cluster).settle()
@@ -100,19 +99,12 @@ struct RedisFunctionTests {
     #expect(try scene.call(on: 3).trips == 0)
   }
 
-  @Test("move to every node once an upgrade is finalized, unless a user has placed them")
-  func upgrade() throws {
-    let scene = try Scene(version: 13)
+  @Test("move to every node, unless a user has placed them")
+  func placed() throws {
+    let scene = try Scene()
     try scene.load(edition: 1)
-    #expect(try scene.tablespace() == "pg_default")
+    #expect(try scene.tablespace() == "pg_reference")
     try scene.sql("ALTER TABLE kv_functions.data SET TABLESPACE west")
-    for node in scene.cluster.members {
-      scene.cluster.crash(node)
-      scene.cluster.versions[node] = nil
-      try scene.cluster.start(node)
-      scene.cluster.advance(seconds: 5)
-    }
-    try scene.sql("SELECT apus_finalize_upgrade(14)")
     #expect(try scene.tablespace() == "west")
     #expect(try scene.call(on: 3).trips == 1)
     try scene.sql("ALTER TABLE kv_functions.data SET TABLESPACE pg_default")

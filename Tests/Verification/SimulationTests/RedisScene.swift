@@ -12,11 +12,11 @@ struct RedisScene {
   let cluster = SimulatedCluster(seed: 47, size: 3)
 
   /// - Parameter regions: of the nodes, in their order.
-  init(version: UInt32? = nil, regions: [String] = []) throws {
-    for node in cluster.members { cluster.versions[node] = version.map { ClusterVersion.initial...$0 } }
+  init(regions: [String] = [], hashesTags: Bool = true) throws {
     for (node, region) in zip(cluster.members, regions) { cluster.regions[node] = region }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
+    if !hashesTags { try sql(RedisFront.untaggedDefinition) }
     try run(["EXISTS x"])
   }
 

@@ -110,20 +110,18 @@ struct RedisSpreadTests {
     #expect(try Set((0..<100).flatMap { _ in try scene.run(["RANDOMKEY"]) }).count > 66)
   }
 
-  @Test("gets its tags after an upgrade, while clients write and scan")
+  @Test("of cluster version 13 gets its tags, while clients write and scan")
   func conversion() throws {
-    let scene = try RedisScene(version: 13)
+    let scene = try RedisScene(hashesTags: false)
+    // An open change of the table keeps the conversion away until the keys are there.
+    let blocker = try OpenSession(on: 1, of: scene.cluster)
     try scene.sql("ALTER TABLE kv0.data SPLIT INTO 3 TABLETS")
+    try blocker.run("BEGIN; COMMENT ON TABLE kv0.data IS 'untagged'")
     let names = (0..<200).map { $0 % 2 == 0 ? "{a}\($0)" : "plain\($0)" }
     try scene.run(names.map { "SET \($0) 0" } + ["SADD old \(names.joined(separator: " "))", "RENAME old {a}set"])
-    for node in scene.cluster.members {
-      scene.cluster.crash(node)
-      scene.cluster.versions[node] = nil
-      try scene.cluster.start(node)
-    }
-    try ClusterWatch(scene.cluster).settle()
     let first = try scene.run(["SCAN 0 COUNT 100"])
-    try scene.sql("SELECT apus_finalize_upgrade(14)")
+    try #require(scene.table?.primaryKey.hashesTags == false)
+    try blocker.run("ROLLBACK")
     var count = 0
     while scene.table?.primaryKey.hashesTags != true {
       count += 1

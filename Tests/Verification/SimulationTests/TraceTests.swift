@@ -8,7 +8,7 @@ import Transport
 struct TraceTests {
   /// Runs the same transactions through each node.
   /// - Parameter sampleRate: nil for nodes without a tracer.
-  private func run(version: UInt32, sampleRate: Double?) throws -> (spans: [SpanRecord], eventHash: UInt64) {
+  private func run(sampleRate: Double?) throws -> (spans: [SpanRecord], eventHash: UInt64) {
     let (cluster, queue) = (SimulatedCluster(seed: 3), SpanQueue())
     let drawn = Atomic<UInt64>(0)
     // These draws leave the world's own alone, so runs with and without a tracer can be compared.
@@ -20,7 +20,6 @@ struct TraceTests {
         Tracer(sampleRate: $0, queue: queue, clock: { clock.monotonicNanoseconds() }, random: random)
       }
       cluster.tracing[node] = tracers[node].map { CallTracing($0) { "\($0)" } }
-      cluster.versions[node] = 10...version
     }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
@@ -43,7 +42,7 @@ struct TraceTests {
 
   @Test("form whole trees, and a seed repeats them")
   func repeatable() throws {
-    let (first, second) = (try run(version: 12, sampleRate: 1), try run(version: 12, sampleRate: 1))
+    let (first, second) = (try run(sampleRate: 1), try run(sampleRate: 1))
     #expect(first.eventHash == second.eventHash && "\(first.spans)" == "\(second.spans)")
     let ids = Set(first.spans.map(\.context.span))
     #expect(first.spans.allSatisfy { $0.parent.map(ids.contains) ?? true })
@@ -79,12 +78,5 @@ struct TraceTests {
     #expect(try bindingCount(after: "SELECT 1::bigint") >= 3)
     #expect(try bindingCount(after: "CREATE TABLE other (k int)") == 0)
     #expect(try bindingCount(after: "CREATE INDEX ON t (v)") == 2)
-  }
-
-  @Test("stay on their node below cluster version 12, and change no step of the cluster")
-  func beforeUpgrade() throws {
-    let (traced, plain) = (try run(version: 11, sampleRate: 1), try run(version: 11, sampleRate: nil))
-    #expect(traced.spans.contains { $0.kind == .client } && servedRequests(among: traced.spans) == 0)
-    #expect(traced.eventHash == plain.eventHash)
   }
 }

@@ -7,6 +7,7 @@ import Values
 @Suite("Upgrades")
 struct UpgradeTests {
   private let old = ClusterVersion.known
+  private let earlier = ClusterVersion.initial...ClusterVersion.oldest - 1
   private let next = ClusterVersion.known.upperBound + 1
   private var new: ClosedRange<UInt32> { old.lowerBound...next }
 
@@ -69,6 +70,53 @@ struct UpgradeTests {
     try ClusterWatch(cluster).settle()
     #expect(try cluster.run(on: 3) { try await $0.run("SELECT id FROM t", timeout: "30s").count } == steps.count)
     #expect(versions(in: cluster) == [next, next, next])
+  }
+
+  /// Three nodes of a release that knows only versions below this one's, with one row.
+  private func earlierCluster(seed: UInt64) throws -> SimulatedCluster {
+    let cluster = SimulatedCluster(seed: seed)
+    for node in cluster.members { cluster.versions[node] = earlier }
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    try cluster.run(on: 1) { _ = try await $0.run("CREATE TABLE t AS SELECT 1 AS id", timeout: "30s") }
+    return cluster
+  }
+
+  @Test("A node that meets a running release below its oldest version ends, and can go back")
+  func besideEarlierRelease() throws {
+    let cluster = try earlierCluster(seed: 1)
+    #expect(throws: SimulationFailure.self) { try restart(3, of: cluster, knowing: old) }
+    #expect(cluster.registry.takeFailure()?.contains("Stop all nodes") == true)
+    try restart(3, of: cluster, knowing: earlier)
+    try ClusterWatch(cluster).settle()
+    // With an empty directory, it gets no further than the handshake.
+    cluster.crash(3, .kill)
+    cluster.lose(.folder, of: 3)
+    try restart(3, of: cluster, knowing: old)
+    let (isReady, waits) = try cluster.run(on: 3) { ($0.readiness.isReady, await $0.absentees()) }
+    #expect(!isReady && waits?.contains("stop all nodes") == true, "\(waits ?? "")")
+    #expect(versions(in: cluster).prefix(2) == [earlier.upperBound, earlier.upperBound])
+  }
+
+  @Test("A majority migrates before it serves, through crashes, and an absent member follows", arguments: 1...12)
+  func migration(seed: Int) throws {
+    let cluster = try earlierCluster(seed: UInt64(seed))
+    for node in cluster.members { cluster.crash(node, .powerCut) }
+    for node in [1, 2] {
+      cluster.versions[node] = old
+      cluster.launch(node)
+    }
+    // Each seed cuts the power at another point, from before the mark to behind the commit.
+    cluster.world.advance(nanoseconds: 1_000_000 << UInt64(seed))
+    for node in [1, 2] { cluster.crash(node, .powerCut) }
+    for node in [1, 2] { try cluster.start(node) }
+    #expect(versionOfFirstReadyNode(in: cluster) == old.lowerBound)
+    try restart(3, of: cluster, knowing: earlier)
+    #expect(cluster.registry.core(of: 3)?.readiness.isReady == false)
+    try restart(3, of: cluster, knowing: old)
+    try ClusterWatch(cluster).settle()
+    #expect(versions(in: cluster).allSatisfy { $0 == old.lowerBound })
+    #expect(try cluster.run(on: 3) { try await $0.run("TABLE t", timeout: "30s").count } == 1)
   }
 
   @Test("A new cluster begins at the newest version that all founders know", arguments: [false, true])

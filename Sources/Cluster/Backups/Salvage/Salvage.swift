@@ -48,7 +48,7 @@ package final class Salvage: @unchecked Sendable {
     var replicas: [TabletID: SalvagedReplica] = [:]
     var identities: [NodeIdentityFile] = []
     for (directory, copy) in directories {
-      guard let identity = try NodeIdentityFile.read(from: copy, versions: ClusterVersion.known, files: files),
+      guard let identity = try NodeIdentityFile.read(from: copy, files: files),
         identity.founders != nil
       else { throw NodeStartError("\(directory) is not the data directory of a node that has run") }
       guard identities.allSatisfy({ $0.founders == identity.founders && $0.identity.node != identity.identity.node })
@@ -83,8 +83,7 @@ package final class Salvage: @unchecked Sendable {
       report.time = cutoff
     }
     image = try Self.image(in: catalog, at: report.time)
-    // Leaders below version 12 did not log that they knew a definition, so any idle tablet would seem to be behind.
-    let hasMarks = identities.contains { $0.format >= ClusterVersion.definitionMarks }
+    let hasMarks = image.hasDefinitionMarks
     while hasMarks, let changed = definitionsAhead(of: newest).values.filter({ $0 > cutoff }).min() {
       report.time = changed.previous
       image = try Self.image(in: catalog, at: report.time)
@@ -228,8 +227,4 @@ extension BackupService {
       }
     }
   }
-}
-
-extension ClusterVersion {
-  fileprivate static let definitionMarks: UInt32 = 12
 }

@@ -48,10 +48,7 @@ struct CatalogHistory {
 
   /// As the sessions of the database see it.
   var catalog: CatalogSnapshot {
-    Self.view(
-      of: database,
-      in: CatalogSnapshot(version: 0, tables: objects, tablets: [:], nodes: [:], clusterVersion: ClusterVersion.changes)
-    )
+    Self.view(of: database, in: CatalogSnapshot(version: 0, tables: objects, tablets: [:], nodes: [:]))
   }
 
   static func view(of database: TableID?, in cluster: CatalogSnapshot) -> CatalogSnapshot {

@@ -113,7 +113,6 @@ final class ClientSession: @unchecked Sendable {
           "Can't execute '\(call.command.name)': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
             + "in this context")
       }
-      if own == .spublish, !services.plane.catalog.hasRedisVersion13 { throw CommandError.needsVersion13 }
       if multi.isOpen, own?.runsInMulti != true {
         try multi.queue(call)
         return send(.status("QUEUED"))

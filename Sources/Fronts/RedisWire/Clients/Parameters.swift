@@ -84,7 +84,6 @@ final class Parameters: Sendable {
     for attempt in 1... {
       try await services.plane.requireCurrentCatalog(deadline: nil)
       if parameter.value(in: services.plane.catalog) == value { return }
-      guard services.plane.catalog.hasRedisVersion13 else { throw CommandError.needsVersion13 }
       do { return try await services.define(parameter.statement(for: value)) } catch
         where attempt < 3
       {}

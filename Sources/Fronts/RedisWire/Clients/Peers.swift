@@ -17,7 +17,7 @@ package final class Peers: Sendable {
     case forgetScripts
     /// Where clients reach the node, as `host:port`.
     case address
-    /// The same of its sentinel port; empty where it has none. From cluster version 14 on.
+    /// The same of its sentinel port; empty where it has none.
     case sentinelAddress
     case shardSubscriptions
     /// The steps of `MessageOrder`.
@@ -26,7 +26,7 @@ package final class Peers: Sendable {
     case release(through: MessageOrder.Turn)
     /// A client's `CLIENT LIST` or `CLIENT KILL`.
     case clients(command: [[UInt8]], role: RoleID, id: Int)
-    /// From cluster version 14 on: a node asks for another's interests, and gets them from then on.
+    /// A node asks for another's interests, and gets them from then on.
     case follow(by: NodeID)
     case interests(InterestUpdate)
   }
@@ -38,9 +38,6 @@ package final class Peers: Sendable {
   private let transport: Transport
   private let plane: any DataPlane
   private let ownAnswer = Mutex<@Sendable (Question) async -> Bytes>({ _ in [] })
-
-  /// Questions with later tags came with cluster version 13.
-  private static var lastTagOfVersion12: UInt8 { 5 }
 
   init(_ transport: Transport, plane: any DataPlane, loop: any Loop) {
     (self.transport, self.plane, self.loop) = (transport, plane, loop)
@@ -63,15 +60,7 @@ package final class Peers: Sendable {
   /// Asks for a client, unless the cluster's version lacks the question.
   /// - Parameter nodes: nil for all other nodes.
   func ask(_ question: Question, only nodes: [NodeID]? = nil) async throws -> [Bytes] {
-    try requireVersion(for: question)
-    return await ask(question, of: nodes ?? connected).sorted { $0.key < $1.key }.map(\.value)
-  }
-
-  func requireVersion(for question: Question) throws {
-    try Databases.requireVersion(of: plane.catalog)
-    guard plane.catalog.hasRedisVersion13 || question.encoded[0] <= Self.lastTagOfVersion12 else {
-      throw CommandError.needsVersion13
-    }
+    await ask(question, of: nodes ?? connected).sorted { $0.key < $1.key }.map(\.value)
   }
 
   /// As `ask`, for a question that carries messages. A node that does not get it ends the subscribers of their channels.

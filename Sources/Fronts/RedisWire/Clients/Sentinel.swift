@@ -84,8 +84,6 @@ final class Sentinel: Sendable {
 
   /// The ports of the other nodes that answer, and have such a port.
   private func others(_ port: PortMode) async -> [Address] {
-    let catalog = services.plane.catalog
-    guard port == .sentinel ? catalog.hasRedisVersion14 : catalog.hasRedisVersion13 else { return [] }
     let answers = try? await services.peers.ask(port == .sentinel ? .sentinelAddress : .address)
     return (answers ?? []).map(\.text).sorted().compactMap { Address($0) }
   }

@@ -46,7 +46,6 @@ enum GroupCommands {
     group.lastID = try text.isKeyword("$") ? stream.lastID : (isNew ? nil : StreamID(end: text)) ?? StreamID(text)
     group.readCount = readCount < 0 ? nil : readCount
     if isNew {
-      try stream.requireGroupsAreAllowed()
       if try stream.group(name) != nil { throw CommandError("Consumer Group name already exists", code: "BUSYGROUP") }
       stream.groupCount += 1
     }

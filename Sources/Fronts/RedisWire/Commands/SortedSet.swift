@@ -190,7 +190,7 @@ struct SortedSet {
     set.head.size = members.count
     set.head.expiry = expiry
     var index = try RankIndex(of: set.head, in: space)
-    if old.table.hasVersion13, let run = index.longRuns().first {
+    if let run = index.longRuns().first {
       index.split(run, among: ids.sorted(by: KeyRange.isLess))
       index.isUnfinished = false
     }
@@ -214,7 +214,7 @@ struct SortedSet {
   /// The index has counted the changes, and the rows do not have them yet.
   private func splitRuns(of index: inout RankIndex) throws {
     let runs = index.longRuns()
-    guard head.table.hasVersion13, let last = runs.last else { return }
+    guard let last = runs.last else { return }
     let parts = head.isNew ? [] : runs.map { index.narrowed($0.ids) }
     let stored = try space.walk(parts: parts, of: head, (ids: [Bytes](), room: Self.splitRowsMax)) { state, member in
       try space.source.hold(bytes: member.byteCount)

@@ -40,10 +40,6 @@ struct Stream {
 
   // MARK: Groups
 
-  func requireGroupsAreAllowed() throws {
-    guard head.table.hasVersion13 else { throw CommandError.needsVersion13 }
-  }
-
   func group(_ name: Bytes) throws -> ConsumerGroup? {
     try space.members([try ConsumerGroup.id(named: name)], of: head)[0].map(ConsumerGroup.init)
   }

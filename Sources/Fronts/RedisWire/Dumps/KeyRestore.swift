@@ -53,7 +53,6 @@ struct KeyRestore {
   }
 
   private func store(_ value: RDBStream) throws {
-    guard value.groups.isEmpty || old.table.hasVersion13 else { throw CommandError.needsVersion13 }
     // Each row of a group repeats its name, and a pending entry has two rows with its consumer's.
     var size = 0
     for group in value.groups {

@@ -37,11 +37,6 @@ final class BatchRun {
     if rows.locks, let first = outcomes.firstIndex(where: { !$0.messages.isEmpty }) {
       outcomes[first].turn = services.order.open()
     }
-    // An older gateway sends nothing that publishes, or that lacks more than a lock.
-    for place in services.plane.catalog.hasRedisVersion13 ? 0..<0 : outcomes.indices {
-      outcomes[place].tally = KeyTally()
-      if case .lock? = outcomes[place].lack { outcomes[place].lack = nil }
-    }
     return outcomes.map(\.row)
   }
 

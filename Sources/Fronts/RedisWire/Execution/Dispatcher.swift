@@ -225,15 +225,10 @@ final class Dispatcher: Sendable {
   ) throws -> Round? {
     var (run, all, checked) = (Round(), Round(), checked)
     var hasScript = false
-    let hasVersion13 = services.plane.catalog.hasRedisVersion13
-    let hasVersion14 = services.plane.catalog.hasRedisVersion14
     for request in requests {
       let database = request.calls[0].database
       let privileges = request.privileges
-      guard request.calls.allSatisfy({ $0.database == database && $0.mayRunAtLeader }),
-        hasVersion14 || request.calls.allSatisfy(\.isInBatchesOfVersion13),
-        hasVersion13 || request.calls.allSatisfy(\.command.isInBatchesOfVersion12)
-      else { break }
+      guard request.calls.allSatisfy({ $0.database == database && $0.mayRunAtLeader }) else { break }
       if checked?.table.database != database || checked?.privileges.isSuperset(of: privileges) != true {
         do {
           try caller.requireWritable(for: privileges)
@@ -264,7 +259,7 @@ final class Dispatcher: Sendable {
     }
     if run.count == 0 { return Round(count: 1) }
     if run.count >= 4 || all.count - run.count <= 2 { return run }
-    all.isSpread = hasVersion14 && run.place.map { maySpread(requests.prefix(all.count), in: $0.table) } == true
+    all.isSpread = run.place.map { maySpread(requests.prefix(all.count), in: $0.table) } == true
     if all.isSpread { all.place = run.place }
     return all
   }

@@ -81,7 +81,7 @@ package struct BatchTarget: Sendable {
 struct WriteBatchProgram: WriteProgram {
   let target: BatchTarget
   let batch: LeaderBatch
-  /// Whether it is a part of a transaction over several tablets. From cluster version 14 on.
+  /// Whether it is a part of a transaction over several tablets.
   var commitsLater = false
   /// The node keeps programs and plans, and the services keep the node.
   weak let services: RedisServices?

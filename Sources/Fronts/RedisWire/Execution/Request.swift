@@ -102,9 +102,9 @@ package struct Request: Sendable {
 }
 
 extension Request {
-  /// A flag beside the mode, from cluster version 13 on.
+  /// A flag beside the mode.
   private static var hasAudiences: UInt8 { 0x80 }
-  /// The scope has two bits from here up, from cluster version 14 on.
+  /// The scope has two bits from here up.
   private static var scopeShift: UInt8 { 5 }
 
   /// Without its database, which is the same for a whole batch.
@@ -165,7 +165,6 @@ package struct Outcome: Sendable {
   var replies: [Reply]
   var stop: Stop
   var readyKeys: [ReadyKey]
-  // A leader tells these from cluster version 13 on.
   package var lack: Lack?
   package var tally = KeyTally()
   package var messages: [Publication] = []

@@ -26,12 +26,10 @@ struct Sweeper: Sendable {
   func run() async {
     var pause = Self.second
     var slept: UInt64 = 0
-    var version = services.plane.catalog.clusterVersion
     while await dispatcher.loop.sleep(nanoseconds: dispatcher.loop.delay(every: Self.second)) {
       slept += Self.second
       let redelivers = !ClusterParameter.redeliveredLists.value(in: services.plane.catalog).isEmpty
-      let isUpgraded = exchange(&version, with: services.plane.catalog.clusterVersion) < version
-      guard slept >= pause || tellsExpiry || redelivers || isUpgraded else { continue }
+      guard slept >= pause || tellsExpiry || redelivers else { continue }
       slept = 0
       var count = 0
       for database in 0...RedisLimits.functionDatabase {
@@ -50,7 +48,7 @@ struct Sweeper: Sendable {
     }
     var count = 0
     for part in catalog.parts(of: table.relation) where await tablets.host(of: part.tablet.id).leads(part.tablet.id) {
-      if table.hasVersion14, table.format == .spreadKeys, part.range.lower == table.relation.wholeRange.lower {
+      if table.format == .spreadKeys, part.range.lower == table.relation.wholeRange.lower {
         // A user's change of a view may prevent it. Commands then say what to do.
         try? await services.define(DatabaseDefinition(of: database).conversion)
       }
@@ -100,7 +98,7 @@ struct Sweeper: Sendable {
         if table.relation.isRegional, head?.formerKey != nil {
           calls.append(Call(internal: KeyCommands.gather, [key], in: table.database))
         }
-        if let head, head.kind == .sortedSet, table.hasVersion13, RankIndex.isUnfinished(head) {
+        if let head, head.kind == .sortedSet, RankIndex.isUnfinished(head) {
           calls.append(Call(internal: InternalCommands.index, [key], in: table.database))
         }
       } else if generation == Receipt.generation {

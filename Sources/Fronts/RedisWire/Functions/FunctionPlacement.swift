@@ -34,10 +34,9 @@ final class FunctionPlacement: Sendable {
     return true
   }
 
-  /// Until an upgrade is finalized, the tables stay where the earlier release has put them.
   private static func shouldBeGlobal(_ table: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
     guard table.tablespace == TablespaceDescriptor.clusterID, table.keyLayout.distributionColumn == nil,
-      catalog.hasRedisVersion14, !catalog.isStandby
+      !catalog.isStandby
     else { return false }
     let nodes = catalog.nodes.values.lazy.filter { !$0.isLeaving }
     guard let first = nodes.first, nodes.contains(where: { $0.region != first.region || $0.cloud != first.cloud })

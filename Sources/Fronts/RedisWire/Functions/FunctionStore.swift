@@ -162,7 +162,6 @@ struct FunctionStore {
         try edit(&libraries)
         let new = try Contents(libraries)
         if new.digest == old.digest { return }
-        guard services.plane.catalog.hasRedisVersion13 else { throw CommandError.needsVersion13 }
         let payload = new.payload
         guard payload.count <= RedisLimits.valueBytesMax else { throw Self.tooLarge }
         let arguments = [Self.digestKey, Self.payloadKey, old.digest, new.digest, payload]

@@ -104,7 +104,6 @@ final class Channels: Sendable {
   func send(_ payload: Bytes?, on channel: Bytes, isShard: Bool) async throws -> Int {
     guard channel.count <= RedisLimits.nameBytesMax else { throw CommandError.nameTooLong }
     let question = Peers.Question.publish(channel: channel, payload: payload, isShard: isShard)
-    try peers.requireVersion(for: question)
     let messages = payload.map { [Publication(channel: channel, payload: $0, isShard: isShard)] } ?? []
     let hearing = nodes(hearing: channel, isShard: isShard, orAbsent: payload != nil)
     let answers = await peers.send(question, with: messages, to: hearing).values

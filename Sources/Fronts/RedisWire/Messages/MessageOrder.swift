@@ -122,14 +122,6 @@ package final class MessageOrder: Sendable {
 
   private func publish(_ messages: [Publication], in turn: Turn, _ tables: [KeyTable]) async -> [Int] {
     var counts = messages.map { _ in 0 }
-    guard plane.catalog.hasRedisVersion13 else {
-      counters.add(.unorderedMessages)
-      abandon(turn)
-      for (place, message) in messages.enumerated() {
-        counts[place] = (try? await channels.send(message.payload, on: message.channel, isShard: message.isShard)) ?? 0
-      }
-      return counts
-    }
     let audience = nodes(hearing: messages, orAbsent: true)
     let connections = peers.connections
     let hearing = audience.filter { $0 == peers.own || connections[$0] != nil }

@@ -71,9 +71,7 @@ final class PeerInterests: Sendable {
 
   private func follow(_ node: NodeID, _ state: inout State) {
     let now = runtime.clock.monotonicNanoseconds()
-    guard plane.catalog.hasRedisVersion14, state.asked[node].map({ now >= $0 + Self.askNanoseconds }) ?? true else {
-      return
-    }
+    guard state.asked[node].map({ now >= $0 + Self.askNanoseconds }) ?? true else { return }
     state.asked[node] = now
     peers.loop.spawn { [peers] in _ = await peers.ask(.follow(by: peers.own), of: [node]) }
   }

@@ -15,8 +15,6 @@ package struct CommandError: Error, Equatable {
   static var notPositive: Self { Self("value is out of range, must be positive") }
   static var noSuchKey: Self { Self("no such key") }
   static var noSuchDatabase: Self { Self("DB index is out of range") }
-  static var needsVersion13: Self { Self("this command needs cluster version 13: run apus upgrade finalize") }
-  static var needsVersion14: Self { Self("this command needs cluster version 14: run apus upgrade finalize") }
   static var readOnly: Self { Self("You can't write against a read only replica.", code: "READONLY") }
   static var wrongType: Self { Self("Operation against a key holding the wrong kind of value", code: "WRONGTYPE") }
   static var valueTooLong: Self { Self("string exceeds maximum allowed size (\(RedisLimits.valueBytesMax) bytes)") }

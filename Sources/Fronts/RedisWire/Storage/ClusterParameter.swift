@@ -11,7 +11,6 @@ enum ClusterParameter: String, CaseIterable {
 
   /// Empty where it is not set.
   func value(in catalog: CatalogSnapshot) -> String {
-    guard catalog.hasRedisVersion13 else { return "" }
     let settings = catalog.databaseObject(named: DatabaseDescriptor.ownName).database?.settings ?? []
     return settings.first { $0.role == .everyone && $0.name == settingName }?.value ?? ""
   }

@@ -94,23 +94,14 @@ final class Databases: Sendable {
     if hasRows { _ = try await plane.change(.truncate(filled), deadline: nil) }
   }
 
-  /// Older nodes know neither batches nor channels.
-  static func requireVersion(of catalog: CatalogSnapshot) throws {
-    guard catalog.clusterVersion >= ClusterVersion.writePrograms else {
-      throw CommandError("the Redis protocol needs cluster version 12: run apus upgrade finalize")
-    }
-  }
-
   private func create(_ database: Int) async throws {
-    try Self.requireVersion(of: plane.catalog)
     guard creating.withLock({ $0.insert(database).inserted }) else {
       guard await runtime.sleep(nanoseconds: 10_000_000) else { throw CancellationError() }
       return
     }
     defer { _ = creating.withLock { $0.remove(database) } }
     do {
-      let hashesTags = plane.catalog.clusterVersion >= ClusterVersion.hashTags && database < RedisLimits.databaseCount
-      try await define(DatabaseDefinition(of: database).text(hashingTags: hashesTags))
+      try await define(DatabaseDefinition(of: database).text(hashingTags: database < RedisLimits.databaseCount))
     } catch let error as SQLError {
       // Another node may have created it at the same time.
       try await plane.requireCurrentCatalog(deadline: nil)

@@ -33,9 +33,6 @@ final class KeyTable: Sendable {
   /// Nil where it has several.
   let soleTablet: TabletID?
   let positions: KeyPositions
-  /// Whether commands may store the forms of cluster version 13.
-  let hasVersion13: Bool
-  let hasVersion14: Bool
   let format: SchemaFormat
   /// Whether keys get chunks and origins. The schema's views have to read them, and a publication's consumers would not.
   let spreadsKeys: Bool
@@ -77,9 +74,7 @@ final class KeyTable: Sendable {
     }
     guard relation.primaryKey.hashColumnCount == 1 || relation.primaryKey.hashesTags else {
       let name = "\(relation.schema).\(relation.name)"
-      let remedy =
-        catalog.clusterVersion >= ClusterVersion.hashTags
-        ? "ALTER TABLE \(name) SET (\(HashTag.parameter))" : "SELECT create_distributed_table('\(name)', 'key')"
+      let remedy = "ALTER TABLE \(name) SET (\(HashTag.parameter))"
       throw CommandError("the key of \(name) has lost its hash, as in a dump without comments: run \(remedy)")
     }
     (self.relation, self.database, tablets) = (relation, database, catalog.map)
@@ -88,11 +83,9 @@ final class KeyTable: Sendable {
     positions = KeyPositions(in: relation)
     prefixes = relation.regionalRule?.values.map { Bytes(text: $0.first ?? "") } ?? []
     tablespaces = catalog.tablespaces(ofRegional: relation)
-    hasVersion13 = catalog.hasRedisVersion13
-    hasVersion14 = catalog.hasRedisVersion14
     format = SchemaFormat(of: database, in: catalog)
     spreadsKeys =
-      hasVersion13 && format >= .spreadKeys
+      format >= .spreadKeys
       && !catalog.publications.contains { catalog.published(relation, by: $0) != nil }
     let events = KeyEvents(of: catalog)
     keyEvents = events.isOn && database < RedisLimits.databaseCount ? events : nil
@@ -105,9 +98,6 @@ final class KeyTable: Sendable {
   }
 
   func requireExpiringFields() throws {
-    guard hasVersion14 else {
-      throw CommandError("fields that expire need cluster version 14: run apus upgrade finalize")
-    }
     guard format >= .expiringFields else {
       throw CommandError(
         "fields that expire need newer views in \(relation.schema): run CONFIG SET apus-renew-database \(database)")

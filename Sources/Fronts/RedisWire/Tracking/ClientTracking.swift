@@ -53,7 +53,6 @@ final class ClientTracking {
   }
 
   private func start(_ given: TrackingOptions) throws {
-    guard services.plane.catalog.hasRedisVersion14 else { throw CommandError.needsVersion14 }
     guard !services.plane.catalog.isStandby else { throw CommandError.unsupported("CLIENT TRACKING on a standby") }
     if let id = given.redirect, target(id) == nil {
       throw CommandError(

@@ -32,8 +32,6 @@ package struct TabletDirectory: Sendable {
   /// Where a tablet lives on this node: always the same loop.
   package func host(of tablet: TabletID) -> TabletHost { hosts[Int(tablet.rawValue % UInt64(hosts.count))] }
 
-  private var clusterVersion: UInt32 { hosts[0].environment.catalog.current.clusterVersion }
-
   /// Answers other nodes' requests for tablets.
   package func serve(on transport: Transport, logger: Logger) {
     let loop = hosts[0].loop
@@ -68,32 +66,29 @@ package struct TabletDirectory: Sendable {
     transport.handle(NodeService.mutate.rawValue, on: loop) { origin, bytes, _ in
       let request = try MutateRequest(decoding: bytes, programs: self.programs.state.withLock { $0.decoder })
       let answer = await self.host(of: request.tablet).mutate(request, from: origin)
-      return answer.encoded(clusterVersion: self.clusterVersion) { $0.write($1) }
+      return answer.encoded { $0.write($1) }
     }
     transport.handle(NodeService.transaction.rawValue, on: loop) { _, bytes, _ in
       let request = try TransactionRequest(decoding: bytes)
-      return await self.host(of: request.tablet).step(request).encoded(clusterVersion: self.clusterVersion) {
-        $0.write($1)
-      }
+      return await self.host(of: request.tablet).step(request).encoded { $0.write($1) }
     }
     transport.handle(NodeService.transactionSteps.rawValue, on: loop) { _, bytes, _ in
       let requests = try MessageBatch.parts(of: bytes).map { try TransactionRequest(decoding: $0) }
       return MessageBatch.joined(
         await requests.mapConcurrently {
-          await self.host(of: $0.tablet).step($0).encoded(clusterVersion: self.clusterVersion) { $0.write($1) }
+          await self.host(of: $0.tablet).step($0).encoded { $0.write($1) }
         })
     }
-    transport.handle(NodeService.writesOfVersion12.rawValue, on: loop) { _, _, _ in MessageBatch.joined([]) }
     let readAtOnce: RequestHandlerAtOnce = { origin, bytes in
       guard let request = try? ReadRequest(decoding: bytes),
         let answer = self.host(of: request.tablet).readOnCallingThread(request, from: origin)
       else { return nil }
-      return TabletAnswer.done(answer).encoded(clusterVersion: self.clusterVersion) { $1.write(to: &$0) }
+      return TabletAnswer.done(answer).encoded { $1.write(to: &$0) }
     }
     transport.handle(NodeService.read.rawValue, on: loop, atOnce: readAtOnce) { origin, bytes, _ in
       let request = try ReadRequest(decoding: bytes)
       let answer = await self.host(of: request.tablet).read(request, from: origin)
-      return answer.encoded(clusterVersion: self.clusterVersion) { $1.write(to: &$0) }
+      return answer.encoded { $1.write(to: &$0) }
     }
     let snapshotTimeAtOnce: RequestHandlerAtOnce = { origin, bytes in
       guard let requests = try? SnapshotTimeRequest.all(decoding: bytes),
@@ -107,7 +102,7 @@ package struct TabletDirectory: Sendable {
     transport.handle(NodeService.readPast.rawValue, on: loop) { _, bytes, _ in
       let request = try ReadRequest(decoding: bytes)
       let answer = await self.host(of: request.tablet).readPast(request)
-      return answer.encoded(clusterVersion: self.clusterVersion) { $1.write(to: &$0) }
+      return answer.encoded { $1.write(to: &$0) }
     }
     transport.handle(NodeService.export.rawValue, on: loop) { _, bytes, _ in
       let request = try ExportRequest(decoding: bytes)

@@ -333,8 +333,6 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case notificationTurns = 33
   /// Steps of transactions for several tablets that one node leads.
   case transactionSteps = 34
-  /// A node of version 12 offers writes for several tablets in one message. It gets no answer for any, and sends each alone.
-  case writesOfVersion12 = 35
   /// The history that the snapshots and statements of a node hold.
   case historyHolds = 40
   /// A time for a snapshot of some keys, from their tablet's leader.

@@ -162,7 +162,6 @@ package actor TabletHost: LoopActor {
     preferenceCandidates.formUnion(tended)
     turns.ticking = turns.ticking.filter { replicas[$0]?.needsEachTick == true }
     rest.awakeCount = tended.count { replicas[$0]?.isResting == false }
-    rest.followersWakeLeaders = environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs
     for id in tended { replicas[id]?.tick(mayCampaign: false, rest: rest) }
     if ticks % UInt64(environment.settings.closeTicks) == 0 { closeTimes(among: tended) }
     if ticks % UInt64(environment.settings.readerRefreshTicks) == 0 { refreshDistantReaders() }
@@ -248,7 +247,7 @@ package actor TabletHost: LoopActor {
     for (node, envelopes) in output.messages.sorted(by: { $0.key < $1.key }) where !isStopped {
       let bytesMax = environment.settings.frameBytesMax
       RaftFrame.cut(envelopes, bytesMax: bytesMax) { part in
-        let frame = RaftFrame.encode(part, clusterVersion: environment.catalog.current.clusterVersion)
+        let frame = RaftFrame.encode(part)
         if frame.count > bytesMax, environment.runtime.faults.perturb("drop a frame above its limit") { return }
         environment.counters.sent(messages: part.count)
         environment.post(node, frame)

@@ -156,7 +156,7 @@ extension TabletLeader {
   }
 
   /// Whether a row may say that it follows a deleted one. No request follows the catalog's rows.
-  var tellsDeletes: Bool { id != .catalog && environment.catalog.current.clusterVersion >= ClusterVersion.rowVersions }
+  var tellsDeletes: Bool { id != .catalog }
 
   /// What a reading transaction has written here.
   /// - Returns: nil if this leader does not know it (any more).

@@ -87,7 +87,6 @@ extension TabletHost {
   /// Has the leaders end this node's leases, so that no write waits for it once it has stopped.
   func returnReadLeases() async {
     let catalog = environment.catalog.current
-    guard catalog.clusterVersion >= ClusterVersion.returnedLeases else { return }
     let leaders = replicas.keys.filter(catalog.isGlobal).sorted().compactMap { id in
       replicas[id]?.leaderNode.map { (tablet: id, node: $0) }
     }

@@ -1,7 +1,7 @@
 import Coding
 import Keys
 
-/// What a tablet's leader is busy with. Asking another node needs `ClusterVersion.admission`.
+/// What a tablet's leader is busy with.
 package struct LeaderActivity: Sendable {
   /// Whether it resolves the intents of a large transaction, and has begun a new part in the last seconds.
   package var resolvesIntents = false

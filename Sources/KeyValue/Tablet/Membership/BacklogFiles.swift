@@ -32,8 +32,7 @@ package struct BacklogFiles: Sendable {
   }
 
   /// Makes a file and syncs it.
-  /// - Parameter hasTable: without a table, only this process can read the file.
-  package func write(_ file: Backlog.File, of appends: [Append], hasTable: Bool) throws -> [BacklogExtent] {
+  package func write(_ file: Backlog.File, of appends: [Append]) throws -> [BacklogExtent] {
     let messages = appends.map { Message(term: .zero, body: .append($0)).encoded() }
     let checksums = messages.map { CRC32C.of($0[...]) }
     var table = ByteWriter()
@@ -51,7 +50,7 @@ package struct BacklogFiles: Sendable {
     head.write(Format.backlog.version)
     head.writeFixed(UInt32(table.bytes.count))
     head.writeFixed(CRC32C.of(table.bytes[...]))
-    var bytes = hasTable ? head.bytes + table.bytes : []
+    var bytes = head.bytes + table.bytes
     var extents: [BacklogExtent] = []
     for (message, checksum) in zip(messages, checksums) {
       extents.append(BacklogExtent(path: file.path, offset: bytes.count, byteCount: message.count, checksum: checksum))

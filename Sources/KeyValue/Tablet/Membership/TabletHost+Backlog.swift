@@ -23,8 +23,6 @@ struct HostBacklogs {
 extension TabletHost {
   package var backlogBytes: Int { replicas.values.reduce(0) { $0 + $1.backlog.byteCount } }
 
-  private var hasLastingBacklogs: Bool { environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs }
-
   /// Takes over the backlog that a replica had when its node ended.
   /// - Parameter base: where the replica's log begins; nil for one that begins anew, and keeps nothing.
   func restoreBacklog(in directory: String, endingAt base: LogIndex?) async throws -> Backlog {
@@ -45,7 +43,7 @@ extension TabletHost {
   func saveMeta(of replica: TabletReplica) throws -> TabletReplica.FlushMark? {
     guard let mark = try replica.saveMeta() else { return nil }
     unflushedBytes.set(0, for: replica.id)
-    if hasLastingBacklogs { extendBacklog(of: replica, through: mark.position.index) }
+    extendBacklog(of: replica, through: mark.position.index)
     return mark
   }
 
@@ -66,13 +64,12 @@ extension TabletHost {
     // Each loop of the node has an equal part of the share.
     let freeBytesMin = UInt64(backlogBytes * environment.runtime.loops.count * Self.freeBytesPerBacklogByte)
     let files = environment.backlogFiles
-    let hasTable = hasLastingBacklogs
     let folder = environment.directory
     flusher.submit(on: loop) { () throws -> [BacklogExtent] in
       guard try files.files.freeByteCount(folder) >= freeBytesMin else {
         throw CheckpointError(description: "the backlogs have reached their share of the disk")
       }
-      return try files.write(file, of: appends, hasTable: hasTable)
+      return try files.write(file, of: appends)
     } completion: { [weak self, id = replica.id] result in
       self?.assumeIsolated { $0.backlogWritten(of: id, path, result) }
     }
@@ -160,7 +157,7 @@ extension TabletHost {
       if let match = progress.first(where: { $0.id == member })?.match {
         let position = max(match, replica.checkpoints[member] ?? .zero)
         positions.append(position > .zero ? position : nil)
-      } else if hasLastingBacklogs || !rest.connected.contains(member.node) {
+      } else {
         // This follower may lead by the time that the member is back. A common index before the start tells only of the slowest member.
         positions.append(replica.backlog.commonIndex >= start ? replica.backlog.commonIndex : nil)
       }

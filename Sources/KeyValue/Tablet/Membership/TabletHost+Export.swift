@@ -13,9 +13,9 @@ package struct ExportRequest: Sendable {
   /// Nil for the rows as of `time`.
   package var since: HybridTime?
   package var time: HybridTime
-  /// Whether each document that has changed also brings its row as of `since`. Needs `ClusterVersion.changes`.
+  /// Whether each document that has changed also brings its row as of `since`.
   package var hasFormerRows = false
-  /// With former rows: each version also brings its records of steps, from this write id down. Earlier releases ignore it.
+  /// With former rows: each version also brings its records of steps, from this write id down.
   package var stepsFrom: UInt32?
 
   package init(tablet: TabletID, ranges: [KeyRange], since: HybridTime?, time: HybridTime) {

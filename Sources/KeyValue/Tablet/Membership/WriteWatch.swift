@@ -4,7 +4,7 @@ import Runtime
 import Schema
 
 /// Asks a node to answer when one of its replicas applies a write. The answer is only a hint for an idle stream of changes, which
-/// asks for exports next. Needs `ClusterVersion.changes`.
+/// asks for exports next.
 package struct WriteWatch: Sendable {
   var tablets: [TabletID]
   /// Earlier writes do not count.

@@ -14,7 +14,6 @@ package struct RemoteLeaderRequest: Sendable {
   package var time: HybridTime?
   package var transaction: TransactionReference?
   package var listsKeys = false
-  /// From cluster version 12 on.
   package var reach: LeaderRequest.Reach?
 
   package init(tablet: TabletID, planID: RequestID, plan: [UInt8]?, arguments: PlanArguments) {
@@ -63,10 +62,8 @@ package struct RemoteLeaderRequest: Sendable {
   }
 
   /// - Parameter answer: nil as its value where the node does not have the plan.
-  package static func encoded(
-    _ answer: TabletAnswer<LeaderAnswer?>, clusterVersion: UInt32 = ClusterVersion.initial
-  ) -> [UInt8] {
-    answer.encoded(clusterVersion: clusterVersion) { writer, answer in
+  package static func encoded(_ answer: TabletAnswer<LeaderAnswer?>) -> [UInt8] {
+    answer.encoded { writer, answer in
       writer.writeOptional(answer) { writer, answer in
         writer.writeFixed(answer.node.rawValue)
         writer.write(answer.rows)

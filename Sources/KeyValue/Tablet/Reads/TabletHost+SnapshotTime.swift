@@ -29,7 +29,7 @@ package struct SnapshotTimeRequest: Sendable {
     return writer.bytes
   }
 
-  /// The requests of one message, which follow each other. Before cluster version 12 there is one.
+  /// The requests of one message, which follow each other.
   package static func all(decoding bytes: [UInt8]) throws(CodingError) -> [SnapshotTimeRequest] {
     var (reader, all) = (ByteReader(bytes), [SnapshotTimeRequest]())
     repeat {

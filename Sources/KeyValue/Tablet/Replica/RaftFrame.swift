@@ -6,7 +6,7 @@ import Raft
 /// Raft messages of any tablets that leave for one node in one turn.
 ///
 /// Format: version byte `2` · count · for each: tablet · from (8) · to (8) · message · flags · the common index · the closed time.
-/// Flag 1 says that the sender rests. From cluster version 13 on, flag 2 says that the index is there, and flag 4 that the time is.
+/// Flag 1 says that the sender rests. Flag 2 says that the index is there, and flag 4 that the time is.
 package enum RaftFrame {
   private static let formatVersion = Format.raftFrame.version
   private static let restsFlag: UInt8 = 1
@@ -30,7 +30,7 @@ package enum RaftFrame {
     send(envelopes[start...])
   }
 
-  package static func encode(_ envelopes: ArraySlice<TurnOutput.Envelope>, clusterVersion: UInt32) -> [UInt8] {
+  package static func encode(_ envelopes: ArraySlice<TurnOutput.Envelope>) -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 256)
     writer.write(formatVersion)
     writer.writeCount(envelopes.count)
@@ -39,12 +39,12 @@ package enum RaftFrame {
       writer.writeFixed(envelope.from.raw)
       writer.writeFixed(envelope.to.raw)
       envelope.message.encode(into: &writer)
-      let commonIndex = clusterVersion >= ClusterVersion.lastingBacklogs ? envelope.commonIndex : nil
-      let flags: UInt8 = (envelope.senderRests ? restsFlag : 0) | (commonIndex == nil ? 0 : commonIndexFlag)
-      let closed = clusterVersion >= ClusterVersion.closedTimes ? envelope.closed : nil
-      writer.write(closed == nil ? flags : flags | closedFlag)
-      if let commonIndex { writer.writeVarint(commonIndex.raw) }
-      closed?.write(to: &writer)
+      var flags: UInt8 = envelope.senderRests ? restsFlag : 0
+      if envelope.commonIndex != nil { flags |= commonIndexFlag }
+      if envelope.closed != nil { flags |= closedFlag }
+      writer.write(flags)
+      if let index = envelope.commonIndex { writer.writeVarint(index.raw) }
+      envelope.closed?.write(to: &writer)
     }
     return writer.bytes
   }

@@ -7,8 +7,6 @@ package struct RestRule {
   var connected: Set<NodeID> = []
   /// The loop's replicas that did not rest at its last tick.
   var awakeCount = 0
-  /// Whether all followers wake their leader for a member that it cannot reach. Those of cluster version 12 would elect another one.
-  var followersWakeLeaders = false
 
   package init() {}
 
@@ -20,6 +18,6 @@ package struct RestRule {
 
   /// Whether heartbeats have nothing to bring to a member: it has the whole log, or they cannot reach it.
   func canSpare(_ member: ReplicaProgress, logEnd: LogIndex) -> Bool {
-    member.isActive ? member.match == logEnd : followersWakeLeaders && !connected.contains(member.id.node)
+    member.isActive ? member.match == logEnd : !connected.contains(member.id.node)
   }
 }

@@ -7,8 +7,8 @@ import Schema
 import Values
 
 extension MutateRequest {
-  package func encoded(clusterVersion: UInt32 = ClusterVersion.initial) -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 256, clusterVersion: clusterVersion)
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 256, writesBinaryJSON: true)
     writer.writeVarint(tablet.rawValue)
     writer.writeFixed(id.client)
     writer.writeVarint(id.sequence)
@@ -58,7 +58,6 @@ extension MutateRequest {
     floor = try reader.readVarint()
     transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionContext() }
     var kind = try reader.readByte()
-    if kind == 4 { (whole, kind) = (try Whole(ofVersion11: &reader), try reader.readByte()) }
     if kind == 5 { (whole, kind) = (try Whole(from: &reader, programs), try reader.readByte()) }
     switch kind {
     case 0: payload = .rows(try reader.readTableMutation())
@@ -162,10 +161,8 @@ extension ReadAnswer {
 }
 
 extension TabletAnswer {
-  package func encoded(
-    clusterVersion: UInt32 = ClusterVersion.initial, _ value: (inout ByteWriter, Value) -> Void
-  ) -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 128, clusterVersion: clusterVersion)
+  package func encoded(_ value: (inout ByteWriter, Value) -> Void) -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 128, writesBinaryJSON: true)
     switch self {
     case .done(let done):
       writer.write(UInt8(0))

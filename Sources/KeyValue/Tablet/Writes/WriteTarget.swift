@@ -146,7 +146,7 @@ package final class WriteTarget: Sendable {
   /// The row in its stored form.
   package func write(of row: Row, at key: [UInt8]) throws(SQLError) -> DocumentWrite {
     var packed: [UInt8] = []
-    try codec.encode(row, into: &packed, clusterVersion: catalog.clusterVersion)
+    try codec.encode(row, into: &packed)
     return DocumentWrite(documentKey: key, packedRow: packed)
   }
 

@@ -35,7 +35,7 @@ final class HomeService: Sendable {
       let loan = try Loan(decoding: bytes)
       let loop = router.tablets.host(of: loan.tablet).loop
       let answer = await withTaskExecutorPreference(loop) { await self.answer(loan, through: gateway) }
-      return answer.encoded(clusterVersion: gateway.catalog.clusterVersion) { $1.write(to: &$0) }
+      return answer.encoded { $1.write(to: &$0) }
     }
     router.transport.handle(NodeService.homeValues.rawValue, on: router.loop) { _, bytes, _ in
       let request = try ValuesRequest(decoding: bytes)

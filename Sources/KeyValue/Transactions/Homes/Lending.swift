@@ -33,7 +33,7 @@ struct Lending {
     let gateway = transaction.gateway
     let catalog = gateway.catalog
     let options = transaction.options
-    guard catalog.clusterVersion >= ClusterVersion.homes, catalog.version == statement.catalogVersion,
+    guard catalog.version == statement.catalogVersion,
       let tablet = catalog.tablets[statement.tablet], let home = gateway.likelyLeader(of: tablet),
       home != gateway.router.node,
       transaction.borrowing == nil, !options.isReadOnly, !options.isHomeRegionOnly, !transaction.seesOwnCatalog,

@@ -147,8 +147,7 @@ struct Commit {
     var coordinator = CommitCoordinator(
       summaries, reads: validation.reads.tablets, changesSchema: changesSchema,
       inlineBytesMax: router.settings.inlineCommitBytesMax,
-      mayBind: gateway.catalog.clusterVersion >= ClusterVersion.bindingPrepares
-        && !router.runtime.faults.perturb("commit in two rounds"))
+      mayBind: !router.runtime.faults.perturb("commit in two rounds"))
     var effects = coordinator.begin()
     while !effects.isEmpty {
       do throws(SQLError) {

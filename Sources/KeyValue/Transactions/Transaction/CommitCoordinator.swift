@@ -95,7 +95,7 @@ package struct CommitCoordinator: Sendable {
   ///   - reads: the tablets that a serializable transaction has read.
   ///   - changesSchema: whether the catalog's tablet has to be the anchor, provided that its leader has answered.
   ///   - inlineBytesMax: what the anchor may write in the entry of the decision.
-  ///   - mayBind: whether all nodes know binding prepares.
+  ///   - mayBind: false makes a commit over several tablets take two rounds.
   package init(
     _ participants: [Participant], reads: [TabletID], changesSchema: Bool, inlineBytesMax: Int, mayBind: Bool
   ) {

@@ -9,7 +9,7 @@ import Values
 
 extension Gateway: IngestingPlane {
   package func ingester(for transaction: TransactionID) -> (any Ingester)? {
-    catalog.clusterVersion >= ClusterVersion.sortedRuns ? transactions[transaction] : nil
+    transactions[transaction]
   }
 
   /// Sends the tablet of the first key its part of a run, and takes that part off. The run stays as it is where the tablet was

@@ -225,17 +225,16 @@ extension GatewayTransaction {
     // This node's catalog cannot tell: it may lack the change yet.
     guard last > mark.sequence else { return }
     let catalog = gateway.catalog
-    let releasesTables = mark.releasesTables && catalog.clusterVersion >= ClusterVersion.releasedTables
-    if releasesTables { prepareRelease(after: mark, in: catalog) }
+    if mark.releasesTables { prepareRelease(after: mark, in: catalog) }
     let outcome = try await gateway.ask(
-      .rollBack(id, to: mark.sequence, releasesTables: releasesTables), deadline: soon)
+      .rollBack(id, to: mark.sequence, releasesTables: mark.releasesTables), deadline: soon)
     await gateway.services.catalogReached(outcome.version)
     // What was written to tables that are not made in the end is gone with them.
     let made = catalog.pending.filter { $0.value.owner == id && catalog.tables[$0.key] == nil }.keys
     let left = gateway.catalog
     state.withLock { state in
       for table in made where left.pending[table] == nil { state.relations.forgetWrites(to: table) }
-      state.schema.rollBack(to: releasesTables ? mark.sequence : nil) { left.pending[$0]?.owner == id }
+      state.schema.rollBack(to: mark.releasesTables ? mark.sequence : nil) { left.pending[$0]?.owner == id }
     }
   }
 

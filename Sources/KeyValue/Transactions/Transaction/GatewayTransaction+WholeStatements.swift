@@ -39,8 +39,7 @@ extension GatewayTransaction {
 
   /// Nil where the statement has to wait for a change of a table, or to fail because of one.
   private func route(of write: LeaderWrite, in catalog: CatalogSnapshot) -> WriteRoute? {
-    guard catalog.clusterVersion >= ClusterVersion.writePrograms, options.readTime == nil, !isHomeRegionOnly,
-      let route = WriteRoute(write, in: catalog),
+    guard options.readTime == nil, !isHomeRegionOnly, let route = WriteRoute(write, in: catalog),
       route.fitsWhole, !router.runtime.faults.perturb("carry out a statement in steps"),
       gateway.isWritable(route.table.id, by: self),
       route.uses.allSatisfy({ gateway.isWritable($0.relation.id, by: self) }),

@@ -189,10 +189,6 @@ package final class GatewayTransaction: Transaction {
     _ shares: [(tablet: TabletDescriptor, selection: KeySelection)], isNewest: Bool = false, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
     if !locking.onlyLooks(at: read.selection, isNewest: isNewest) { note(reading: shares, of: table) }
-    var locking = locking
-    if catalog.clusterVersion < ClusterVersion.rowVersions {
-      (locking.tellsVersionsSince, locking.followsRows) = (nil, false)
-    }
     let answers = try await TabletStatement.run(
       shares.map { share in
         var part = read

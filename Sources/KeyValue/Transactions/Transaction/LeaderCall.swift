@@ -89,7 +89,7 @@ struct LeaderCall {
     let newest = router.catalog.current
     let catalog = transaction.view(of: newest)
     guard transaction.options.readTime == nil, !transaction.isHomeRegionOnly,
-      catalog.clusterVersion >= ClusterVersion.blindWrites, let placed = catalog.placed(id),
+      let placed = catalog.placed(id),
       placed.relation.version == version, !placed.hasDeadKeys,
       let tablet = placed.tablet ?? firstKey(placed.relation).flatMap(catalog.map.tablet),
       case let host = router.tablets.host(of: tablet), host.loop.isCurrent,

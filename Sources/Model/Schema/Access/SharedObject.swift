@@ -136,7 +136,7 @@ package struct DatabaseDescriptor: Sendable {
 
   package init() {}
 
-  /// Whether it has what a cluster before `ClusterVersion.databaseLocales` cannot keep.
+  /// Whether its record needs the longer form.
   package var hasLocaleOrFlags: Bool { locale != DatabaseLocale() || isTemplate || !allowsConnections }
 
   /// The name of the empty database that `pg_dumpall` and other tools connect to.

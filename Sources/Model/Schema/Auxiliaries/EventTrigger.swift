@@ -2,10 +2,6 @@ import Coding
 import Keys
 import Values
 
-extension ClusterVersion {
-  package static let eventTriggers: UInt32 = 14
-}
-
 /// A function that runs around the definitions of a database (PostgreSQL manual, chapter 40).
 package struct EventTrigger: Sendable {
   package enum Event: String, Sendable {

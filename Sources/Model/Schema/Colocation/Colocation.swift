@@ -66,7 +66,6 @@ extension CatalogSnapshot {
   /// The tables that have yet to move into the tablets of their colocation group, by id. They are from before cluster version 13,
   /// or two statements have founded tablets for their group at the same time.
   package var strayTables: [TableDescriptor] {
-    guard clusterVersion >= ClusterVersion.groupTablets else { return [] }
     var groups: [ColocationKey: GroupID] = [:]
     return tables.objects(.colocated).filter { table in
       guard let key = table.colocationKey, table.primaryKey.hashColumnCount == 1, table.partitioning == nil else {

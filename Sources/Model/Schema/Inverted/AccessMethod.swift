@@ -37,7 +37,7 @@ package protocol NearestMethod: AccessMethod {
   /// - Parameter setting: gives the value of a setting of the session.
   func ranking(near value: Datum, by model: (any IndexModel)?, setting: (String) -> String?) -> (any Ranking)?
 
-  func trainer(memoryBytesMax: Int, clusterVersion: UInt32) -> any ModelTrainer
+  func trainer(memoryBytesMax: Int) -> any ModelTrainer
 
   /// - Throws: XX001 for bytes that no trainer of this method has made.
   func model(from bytes: [UInt8]) throws(SQLError) -> any IndexModel

@@ -108,8 +108,6 @@ extension CatalogSnapshot {
   /// The dead keys that no transaction and no snapshot can ask for any more. Every later catalog has them, too, while it has
   /// their storage.
   package var erasableRanges: [KeyRange] {
-    // Until then partitions are emptied row by row, and earlier snapshots go on with that history.
-    guard clusterVersion >= ClusterVersion.applications else { return [] }
     let divided = tables.values.filter { $0.partitioning != nil && !deadNumbers(of: $0).isEmpty }
     if divided.isEmpty { return [] }
     let others = retired.values.flatMap(\.partitions) + pending.values.flatMap { $0.states.compactMap(\.table) }

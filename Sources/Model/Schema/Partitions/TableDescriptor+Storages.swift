@@ -142,8 +142,7 @@ extension CatalogSnapshot {
 
   /// The numbers of those among some partitions that get storage of their own when they are made or emptied.
   package func numbersWithStorage(_ partitions: [TableDescriptor]) -> [Int16] {
-    guard clusterVersion >= ClusterVersion.applications else { return [] }
-    return partitions.filter { !$0.isDivided && !$0.isRegion }.compactMap(\.partition?.number)
+    partitions.filter { !$0.isDivided && !$0.isRegion }.compactMap(\.partition?.number)
   }
 
   /// The storages of committed relations, of those that an open transaction has changed, and of those that old snapshots read.

@@ -85,8 +85,7 @@ extension CatalogSnapshot {
 
   /// Whether the writes to a relation record their steps. Only the catalog of a node knows, and no view of it.
   package func recordsSteps(of relation: @autoclosure () -> TableDescriptor?) -> Bool {
-    guard !streamedDatabases.isEmpty, clusterVersion >= ClusterVersion.steps, let table = relation(), table.isTable
-    else { return false }
+    guard !streamedDatabases.isEmpty, let table = relation(), table.isTable else { return false }
     return streamedDatabases.contains { isStreamed(table, with: $0) }
   }
 }

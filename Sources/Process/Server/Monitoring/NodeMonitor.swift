@@ -15,7 +15,7 @@ import Transport
 import Upkeep
 import WriteAheadLog
 
-/// Tells other nodes what this one has measured of itself, and collects the same from them. Earlier releases do not answer.
+/// Tells other nodes what this one has measured of itself, and collects the same from them.
 final class NodeMonitor: MonitorPlane {
   /// The first byte of a request. A step's length follows.
   private enum Topic: UInt8 { case report, history, events, load, queues, schedules }
@@ -63,13 +63,11 @@ final class NodeMonitor: MonitorPlane {
   }
 
   func queues() async -> [QueueReport] {
-    guard node.catalog.current.clusterVersion >= ClusterVersion.admission else { return node.queueReports }
-    return await collect(.queues) { reader throws(CodingError) in try QueueReport(from: &reader) }
+    await collect(.queues) { reader throws(CodingError) in try QueueReport(from: &reader) }
   }
 
   func schedules() async -> [ScheduleReport] {
-    guard node.catalog.current.clusterVersion >= ClusterVersion.jobs else { return [] }
-    return await collectLists(.schedules) { reader throws(CodingError) in try ScheduleReport.readAll(from: &reader) }
+    await collectLists(.schedules) { reader throws(CodingError) in try ScheduleReport.readAll(from: &reader) }
   }
 
   func load() async -> [TableID: RelationLoad] {

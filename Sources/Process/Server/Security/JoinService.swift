@@ -93,10 +93,6 @@ struct JoinService: Sendable {
       throw Refusal(reason: "the token has expired\nhint: apus cert token makes another one.")
     }
     guard node.readiness.isReady else { throw Refusal(reason: "the node is starting", mayPass: true) }
-    guard node.catalog.current.clusterVersion >= ClusterVersion.joinTokens else {
-      throw Refusal(
-        reason: "tokens need cluster version \(ClusterVersion.joinTokens)\nhint: Run apus upgrade finalize.")
-    }
     let key = try Key.read(publicDER: request.publicKey)
     try await change(.spendToken(token.id, by: Digest.sha256(request.encoded)))
     return (authority, key)

@@ -26,7 +26,6 @@ extension BindingContext {
       !hidesPredefinedCollation(named: names)
     {
       if predefined.oid == PredefinedCollation.defaultOID { return facts.locale.collation }
-      if predefined.locale != nil { try catalog.requireUpgrade(for: "collations of ICU") }
       return predefined.definition
     }
     try requireUsage(ofSchema: names.dropLast().last, at: location)
@@ -61,7 +60,6 @@ extension BindingContext {
   /// The function that does the work of another one in the database's dialect and locale, and for the collations of its arguments.
   func localized(_ id: FunctionID, over arguments: @autoclosure () -> [SQLType]) -> FunctionID {
     if dialect >= .postgres18, FunctionCatalog.function(id.changedIn18) != nil { return id.changedIn18 }
-    guard catalog.clusterVersion >= ClusterVersion.databaseLocales else { return id }
     let chosen = facts.locale.function(id, over: arguments())
     let isForASCII = chosen == id.asASCIICaseChange && facts.locale == DatabaseLocale()
     return isForASCII && changesCaseOfAllLetters(in: arguments()[0].kind) ? id : chosen
@@ -146,14 +144,6 @@ extension CatalogSnapshot {
   /// What a column has from its domain (`DomainDescriptor.collation`).
   package func collation(of domain: ColumnDomain?) -> UInt32? { domain.flatMap { tables[$0.id]?.domain?.collation } }
 
-  /// Refuses to use what nodes of an earlier release could not read.
-  /// - Parameter what: its name in the plural, such as "triggers".
-  package func requireUpgrade(for what: String, to version: UInt32 = ClusterVersion.applications) throws(SQLError) {
-    guard clusterVersion < version else { return }
-    throw SQLError(
-      .objectNotInPrerequisiteState, "\(what) need cluster version \(version)",
-      hint: "Upgrade all nodes, then run apus upgrade finalize.")
-  }
 }
 
 extension TypeKind {

@@ -45,9 +45,7 @@ extension ExpressionBinder {
 
   /// What a function of the session is in a default or a check, which are stored bound; nil for any other call.
   mutating func storedCall(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
-    guard context.isInDefault || storesRoutines && context.calledFunctions != nil,
-      context.catalog.clusterVersion >= ClusterVersion.applications
-    else { return nil }
+    guard context.isInDefault || storesRoutines && context.calledFunctions != nil else { return nil }
     if name == "current_setting" { return try resolvedCall(name, call).1 }
     func leftToSession(_ id: FunctionID, _ arguments: [Expression], _ type: SQLType) -> Expression {
       .call(.routine, [.constant(.oid(id.rawValue), .oid)] + arguments, type)

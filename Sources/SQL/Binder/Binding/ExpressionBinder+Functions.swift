@@ -127,7 +127,6 @@ extension ExpressionBinder {
     guard bound.operands.last?.type.kind.element != nil else {
       throw SQLError(.datatypeMismatch, "VARIADIC argument must be an array", at: call.arguments.last?.location)
     }
-    try context.catalog.requireUpgrade(for: "VARIADIC in a call of \(name)")
     return (resolved, .call(.withElements, [.constant(.oid(id.rawValue), .oid)] + bound.operands, bound.type))
   }
 

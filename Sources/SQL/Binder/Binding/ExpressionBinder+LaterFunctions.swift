@@ -15,11 +15,6 @@ extension ExpressionBinder {
     }
     guard let fitting, call.name.count == 1 || call.name[0] == "pg_catalog", fitting.kind == .aggregate || call.isPlain
     else { return nil }
-    guard context.catalog.clusterVersion >= ClusterVersion.laterFunctions else {
-      throw SQLError(
-        .objectNotInPrerequisiteState, "the function \(name) needs cluster version \(ClusterVersion.laterFunctions)",
-        hint: "Upgrade all nodes, then run apus upgrade finalize.", at: call.location)
-    }
     if fitting.kind == .aggregate {
       guard let window = call.window else { return try aggregate(name, call) }
       return try windowFunction(name, call, over: window)

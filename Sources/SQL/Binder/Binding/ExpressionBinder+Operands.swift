@@ -74,7 +74,6 @@ extension ExpressionBinder {
       named[place] = .placeholder(.subquery(number), operands[place].type)
     }
     let body = try bind(&self, named)
-    try context.catalog.requireUpgrade(for: "volatile operands of \(construct) in \(clause)")
     guard let value = body.valueQuery(over: volatile.map { operands[$0] }) else {
       throw .unsupported(
         "a volatile operand of this \(construct) in \(clause)",

@@ -3,11 +3,6 @@ import Keys
 import Syntax
 import Values
 
-extension ClusterVersion {
-  /// The functions for percentiles take an array of fractions.
-  fileprivate static let percentileArrays: UInt32 = 15
-}
-
 extension ExpressionBinder {
   /// `percentile_cont(0.5) WITHIN GROUP (ORDER BY x)`: a function over `array_agg(x ORDER BY x) FILTER (WHERE x IS NOT NULL)`.
   mutating func orderedSet(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression {
@@ -38,7 +33,7 @@ extension ExpressionBinder {
     func percentile(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
       let fraction = try bindUnsettled(syntax)
       if fraction.type.kind.element != nil, let floats = TypeKind.float8.array {
-        try context.catalog.requireUpgrade(for: "percentiles of an array value", to: ClusterVersion.percentileArrays)
+        try context.catalog.require(.percentileArrays, for: "percentiles of an array value")
         let fractions = try coerce(fraction, to: SQLType(floats), .implicit, at: syntax.location)
         return .call(function, [values, fractions], values.type)
       }

@@ -66,7 +66,6 @@ extension BindingContext {
     if type.isOfSystemRows {
       throw .unsupported("a column that holds rows of a system relation", hint: "Use to_jsonb.", at: syntax.location)
     }
-    if type.hasShape { try catalog.requireUpgrade(for: "columns of composite types") }
     return type
   }
 
@@ -98,11 +97,6 @@ extension BindingContext {
       return isMultirange ? .text : nil
     }
     if isMultirange { throw .unsupported("the multirange of a user's range type", at: syntax.location) }
-    let isRestricted = if case .fields = type.modifier { true } else { false }
-    if isRestricted || TypeKind.further.contains(type.kind.element ?? type.kind) {
-      try catalog.requireUpgrade(for: "values of type \(TypeCatalog.format(type))")
-    }
-    try requireKnownToAllNodes(type)
     guard let own, !own.hasOwnType else { return (type, nil) }
     if syntax.isArray, own.domain?.type.kind.element != nil {
       throw .unsupported(
@@ -111,21 +105,7 @@ extension BindingContext {
     return (type, DeclaredType(own.id, isArray: syntax.isArray))
   }
 
-  func requireKnownToAllNodes(_ type: SQLType) throws(SQLError) {
-    if catalog.clusterVersion < ClusterVersion.maps, [.box, .polygon].contains(type.kind.element ?? type.kind) {
-      try catalog.requireUpgrade(for: "boxes and polygons", to: ClusterVersion.maps)
-    }
-    guard catalog.clusterVersion < ClusterVersion.points,
-      [.point, .snapshot, .txidSnapshot].contains(type.kind.element ?? type.kind)
-    else { return }
-    try catalog.requireUpgrade(
-      for: "values of type \(TypeCatalog.name(type.kind.element ?? type.kind))", to: ClusterVersion.points)
-  }
-
-  package func rowType(of relation: TableDescriptor) -> SQLType {
-    catalog.clusterVersion < ClusterVersion.applications
-      ? shapes.type(of: relation.fields) : SQLType(composite: relation.id.rawValue)
-  }
+  package func rowType(of relation: TableDescriptor) -> SQLType { SQLType(composite: relation.id.rawValue) }
 
   /// The rules of a column of this type; nil where it names no domain.
   package func domain(_ syntax: TypeNameSyntax) -> ColumnDomain? {

@@ -397,7 +397,6 @@ package struct ExpressionBinder {
     }
     let made = call.expression(coerced)
     guard case .call(let id, let operands, let type) = made else { return made }
-    try context.requireKnownToAllNodes(type)
     return .call(
       context.localized(id, over: arguments.map(\.type)), try context.operands(operands, orderedFor: id),
       type.shaped(like: coerced))

@@ -56,9 +56,7 @@ extension BindingContext {
     for case (let position, let rowType?) in zip(scope.columns.indices, rowTypes) {
       scope.columns[position].field = (rowType, scope.columns[position].name)
     }
-    guard let location, case let rowType?? = rowTypes.first, isStored || names != nil,
-      catalog.clusterVersion >= ClusterVersion.columnsOfFunctions
-    else {
+    guard let location, case let rowType?? = rowTypes.first, isStored || names != nil else {
       // Without one of these columns, the aliases would name others.
       for column in scope.columns.prefix(aliases.count) { names?.note(read: column) }
       try scope.rename(aliases, at: nil)

@@ -35,13 +35,10 @@ extension SessionValue {
   func expression(of arguments: [Expression] = [], in context: BindingContext) throws(SQLError) -> Expression {
     let type = SQLType(declaration.result)
     let known = arguments.compactMap { if case .constant(let datum, _) = $0 { datum } else { nil } }
-    if context.calledFunctions != nil {
-      try context.catalog.requireUpgrade(
-        for: "definitions with \(declaration.name)()", to: ClusterVersion.sessionValues)
-    } else if known.count == arguments.count {
+    if context.calledFunctions == nil, known.count == arguments.count {
       if self == .processID { context.sessionUse.note() }
       return .constant(value(of: known, in: context), type)
-    } else if self == .schemas, context.roles.hasOwnPath {
+    } else if context.calledFunctions == nil, self == .schemas, context.roles.hasOwnPath {
       // The session does not know the path of a function whose body is part of the statement.
       let results = [true, false].map { Expression.constant(value(of: [.bool($0)], in: context), type) }
       let clauses = zip([arguments[0], .not(arguments[0])], results).map { WhenClause(condition: $0, result: $1) }

@@ -4,11 +4,6 @@ import Schema
 import Syntax
 import Values
 
-extension ClusterVersion {
-  /// A definition or an expression may have the row type of a system relation.
-  fileprivate static let systemRowTypes: UInt32 = 15
-}
-
 extension VirtualTables {
   /// The row type of a system relation. As for a table, the relation's id names it (`SQLType.composite`).
   package func rowType(of oid: UInt32) -> (schema: String, name: String, fields: [RecordValue.Field])? {
@@ -25,9 +20,7 @@ extension VirtualTables {
 extension BindingContext {
   /// - Returns: nil unless the name is that of a system relation, or its mark in stored SQL.
   func systemRowType(_ syntax: TypeNameSyntax) -> (type: SQLType, declared: DeclaredType?)? {
-    guard let name = syntax.names.last, syntax.modifiers.isEmpty,
-      catalog.clusterVersion >= ClusterVersion.systemRowTypes
-    else { return nil }
+    guard let name = syntax.names.last, syntax.modifiers.isEmpty, catalog.isOpen(.systemRowTypes) else { return nil }
     if let builtIn = try? TypeCatalog.named(name), builtIn.representation != .none { return nil }
     let named = searchPath.schemas(for: syntax.names).lazy.compactMap { schema in
       virtualTables.table(schema: schema, name: name)?.oid ?? SystemRelation.named(name, in: schema)?.oid
@@ -40,7 +33,7 @@ extension BindingContext {
 
   /// The type of a whole row of an entry in FROM; nil unless the entry is a system relation with its own columns.
   func systemRowType(of scope: Scope, holding row: SQLType) -> SQLType? {
-    guard catalog.clusterVersion >= ClusterVersion.systemRowTypes, let oid = scope.columns.first?.tableOID,
+    guard catalog.isOpen(.systemRowTypes), let oid = scope.columns.first?.tableOID,
       let own = virtualTables.rowType(of: oid), own.fields == shapes.fields(of: row)
     else { return nil }
     return SQLType(composite: oid)

@@ -172,8 +172,7 @@ extension ExpressionBinder {
   /// Whether the body of a function should become an expression even if it is more than one: where no subquery can stand, and in a
   /// query that an index with this call may serve.
   func needsExpression(for call: OwnCall) -> Bool {
-    guard call.function.volatility == .immutable, !call.function.returnsSet, !storesRoutines, !context.skipsBodies,
-      context.catalog.clusterVersion >= ClusterVersion.applications
+    guard call.function.volatility == .immutable, !call.function.returnsSet, !storesRoutines, !context.skipsBodies
     else { return false }
     return subqueries == nil
       || context.catalog.tables.objects(.mentions(call.id)).contains {

@@ -68,9 +68,6 @@ extension Definer {
   }
 
   func grantees(of change: PrivilegesSyntax) throws(SQLError) -> [RoleID] {
-    if change.isGrant, change.items.contains(where: { $0.name.flatMap { Privileges(named: $0) } == .maintain }) {
-      try catalog.requireUpgrade(for: "grants of MAINTAIN", to: ClusterVersion.maintainPrivilege)
-    }
     if let grantor = change.grantor, try role(grantor).id != settings.role {
       throw SQLError(.featureNotSupported, "grantor must be current user")
     }

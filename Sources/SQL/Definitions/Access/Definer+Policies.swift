@@ -23,7 +23,6 @@ extension Definer {
     let shown = "policy \"\(syntax.name)\" for table \"\(table.name)\""
     var policy: Policy
     if case .create(let command, let isPermissive) = syntax.change {
-      try requireUpgradedCluster(for: "policies")
       policy = Policy(name: syntax.name, command: command, isPermissive: isPermissive, roles: [.everyone])
     } else if let known = table.traits.policies.first(where: { $0.name == syntax.name }) {
       policy = known

@@ -221,7 +221,7 @@ extension Definer {
       if key == "role" {
         try requireMembership(of: try self.role(.named(value)))
       } else if key == Dialect.setting {
-        try DialectChange.requireKnown(value, in: catalog)
+        try DialectChange.requireKnown(value)
       } else {
         try trial.set(key, to: value)
       }

@@ -132,7 +132,7 @@ struct MembershipChange {
       $0 == known || $0.role == group.id && $0.grantor == grantor || catalog.roleObject($0.role) == nil
     }
     role.memberships.append(membership)
-    try store(role, in: &member)
+    member.role = role
   }
 
   /// Where a grantor has made no grant, a role that manages all roles revokes those of the others, so that no access stays unnoticed.
@@ -154,7 +154,7 @@ struct MembershipChange {
       apply(to: &membership, of: role)
       role.memberships.insert(membership, at: place)
     }
-    try store(role, in: &member)
+    member.role = role
   }
 
   private func apply(to membership: inout Membership, of member: RoleDescriptor) {
@@ -164,10 +164,4 @@ struct MembershipChange {
     membership.inherits = inherits
   }
 
-  private func store(_ role: RoleDescriptor, in member: inout TableDescriptor) throws(SQLError) {
-    if role.memberships.contains(where: { $0.inherits != nil || !$0.maySet || $0.role == .maintain }) {
-      try catalog.requireUpgrade(for: "such memberships", to: ClusterVersion.membershipOptions)
-    }
-    member.role = role
-  }
 }

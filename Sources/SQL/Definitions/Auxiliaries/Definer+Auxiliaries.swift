@@ -14,7 +14,6 @@ extension Definer {
     switch syntax {
     case .create(let name, let attributes):
       let changes = try schemaChanges(syntax.command)
-      try requireUpgradedCluster(for: "operators and text search objects")
       let (schema, plain) = (try targetSchema(of: name.names), name.names.last ?? "")
       let own =
         switch name.kind {
@@ -26,7 +25,6 @@ extension Definer {
       try await changes.change(.createObject(TableDescriptor(own, schema: schema)))
     case .createCast(let name, let function, let context):
       let changes = try schemaChanges(syntax.command)
-      try requireUpgradedCluster(for: "casts")
       let own = try cast(between: try operandTypes(name.types), by: function, context)
       try requireFree(own, in: "pg_catalog")
       try await changes.change(.createObject(TableDescriptor(own, schema: "pg_catalog")))

@@ -22,7 +22,6 @@ extension Definer {
     let tags = try syntax.tags()
     try requireFree(eventTrigger: syntax.name)
     let function = try eventFunction(syntax.function.name)
-    try catalog.requireUpgrade(for: "event triggers", to: ClusterVersion.eventTriggers)
     let trigger = EventTrigger(event: event, function: function, tags: tags)
     let own = Auxiliary(name: syntax.name, .eventTrigger(trigger), needs: [function])
     try await changes.change(.createObject(TableDescriptor(own, schema: "pg_catalog")))

@@ -28,14 +28,12 @@ struct DialectChange {
   }
 
   /// - Throws: 22023 for a value of the setting that names no dialect.
-  static func requireKnown(_ name: String, in catalog: CatalogSnapshot) throws(SQLError) {
-    guard let dialect = Dialect(named: name) else {
+  static func requireKnown(_ name: String) throws(SQLError) {
+    guard Dialect(named: name) != nil else {
       throw SQLError(
         .invalidParameterValue, "invalid value for parameter \"\(Dialect.setting)\": \"\(name)\"",
         hint: "Available values: \(Dialect.allCases.map(\.name).joined(separator: ", ")).")
     }
-    if dialect == .postgres15 { return }
-    try catalog.requireUpgrade(for: "databases of dialect \(name)", to: ClusterVersion.dialects)
   }
 
   /// - Parameter record: of the database, as a statement would leave it.

@@ -9,7 +9,6 @@ import Values
 extension Definer {
   /// `update_distributed_table_colocation`. It moves the rows into the group's tablets.
   func colocate(_ table: TableDescriptor, _ syntax: ColocationSyntax, _ changes: SchemaChanges) async throws(SQLError) {
-    try catalog.requireUpgrade(for: "colocation groups", to: ClusterVersion.colocation)
     if case .table(let id) = syntax, let other = catalog.tables[TableID(id)] { try rights.requireOwnership(of: other) }
     guard let column = table.keyLayout.distributionColumn else {
       throw SQLError(.invalidParameterValue, "relation \(table.name) is not distributed")
@@ -21,7 +20,7 @@ extension Definer {
     var member = table
     member.keyLayout.colocation = choice.colocation
     // Before any other change, which would lock a table for the whole move.
-    if catalog.clusterVersion >= ClusterVersion.groupTablets, !changes.catalog.liesInGroup(member) {
+    if !changes.catalog.liesInGroup(member) {
       try await move(table, to: table.tablespace, changes.catalog.sharding(inGroupOf: member), changes)
     }
     // Writers most often take the older table first, so this order seldom deadlocks with them.
@@ -30,14 +29,13 @@ extension Definer {
     try await enter(table.id, into: choice.colocation, changes)
   }
 
-  /// The group of a table that is being distributed; nil before cluster version 12.
+  /// The group of a table that is being distributed.
   /// - Parameter tabletCount: becomes that of a table which the statement names.
   func group(
     _ syntax: ColocationSyntax, for table: TableDescriptor, column: Int, tabletCount: inout Int?,
     _ changes: SchemaChanges
   ) async throws(SQLError) -> GroupChoice? {
     if case .table(let id) = syntax { tabletCount = catalog.hashRangeCount(of: try changes.table(TableID(id))) }
-    guard catalog.clusterVersion >= ClusterVersion.colocation else { return nil }
     guard let choice = GroupChoice(syntax, for: table, column: column, tabletCount: tabletCount, in: changes.catalog)
     else {
       try await notice(unlike(table, syntax, state: "01000"), .warning)

@@ -12,7 +12,6 @@ extension Definer {
   func distribute(
     _ found: TableDescriptor, _ distribution: DistributionSyntax, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    try requireUpgradedCluster(for: "distributed and reference tables")
     if case .colocation(let colocation) = distribution { return try await colocate(found, colocation, changes) }
     let table = try await changes.lock(found.id)
     let isReference = catalog.tablespaces[table.tablespace]?.name == TablespaceDescriptor.referenceName
@@ -43,8 +42,7 @@ extension Definer {
     key.split = KeptSplit(tabletCount: tabletCount)
     key.layout.colocation = group?.colocation
     distributed.keyLayout.colocation = group?.colocation
-    let sharesTablets = catalog.clusterVersion >= ClusterVersion.groupTablets
-    key.model = (sharesTablets ? changes.catalog.host(for: distributed) : group?.member)?.id
+    key.model = changes.catalog.host(for: distributed)?.id
     if key.model == nil, let member = group?.member {
       try await notice(
         SQLError(
@@ -98,7 +96,6 @@ extension Definer {
       let found = try target(comment.relation)?.value, found.isTable, found.syntaxType == .table,
       !found.isDivided, let script = try? SQLParser.parse(sharding)
     else { return false }
-    try requireUpgradedCluster(for: "dumps of sharded tables")
     let changes = try schemaChanges("COMMENT", isOneStep: false)
     try await changes.redefine(found.id) {
       ($0.comments[.whole], $0.keyLayout.dumpedSharding) = (parts.comment, sharding)

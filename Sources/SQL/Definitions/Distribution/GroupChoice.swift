@@ -57,8 +57,7 @@ extension CatalogSnapshot {
 
   /// New tablets for a hash-sharded table. Those of a colocated one are its group's.
   func sharding(of layout: KeyLayout, tabletCount: Int?) -> NewTable.Sharding {
-    layout.colocation != nil && clusterVersion >= ClusterVersion.groupTablets
-      ? .group(tabletCount: tabletCount) : .hash(tabletCount: tabletCount)
+    layout.colocation != nil ? .group(tabletCount: tabletCount) : .hash(tabletCount: tabletCount)
   }
 
   /// The tablets of a table's colocation group, which are new where no other table lies in any.

@@ -22,7 +22,6 @@ struct HashTagOption {
     -> PrimaryKey
   {
     guard try isOn else { return key }
-    try catalog.requireUpgrade(for: "hash tags", to: ClusterVersion.hashTags)
     return try key.hashingTags(of: columns)
   }
 

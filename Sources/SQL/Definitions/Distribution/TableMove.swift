@@ -36,12 +36,10 @@ struct TableMove: Sendable {
   /// How long new writers are held up, so that the present ones can end. It doubles with each attempt.
   private static let claimNanoseconds: ClosedRange<UInt64> = 250_000_000...2_000_000_000
 
-  /// Nil for a table with partitions, below cluster version 13, or where the transaction sees other rows than the
+  /// Nil for a table with partitions, or where the transaction sees other rows than the
   /// committed ones: it has changed the table, or runs above `READ COMMITTED`.
   init?(of table: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges) {
-    guard table.partitioning == nil,
-      changes.catalog.clusterVersion >= ClusterVersion.groupTablets,
-      let transaction = changes.transaction, let ingester = changes.ingester,
+    guard table.partitioning == nil, let transaction = changes.transaction, let ingester = changes.ingester,
       let plane = changes.dataPlane.cluster as? any CopyingPlane, let locking = TableLocking(changes),
       changes.dataPlane.catalog.pending[table.id]?.owner != transaction.id, !ingester.hasRows(in: table.id),
       !transaction.hasWritten(to: table.id, since: SavepointMark(sequence: 0))

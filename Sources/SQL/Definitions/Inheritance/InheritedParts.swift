@@ -22,7 +22,6 @@ struct InheritedParts {
   init(of syntax: CreateTableSyntax, in context: BindingContext) throws(SQLError) {
     if syntax.parents.isEmpty { return }
     dialect = context.dialect
-    try context.catalog.requireUpgrade(for: "tables that inherit", to: ClusterVersion.inheritance)
     guard syntax.partitioning == nil else {
       throw SQLError("42P17", "cannot create partitioned table as inheritance child")
     }

@@ -10,7 +10,6 @@ struct ParentChange {
   let changes: SchemaChanges
 
   func add(_ relation: RelationSyntax, to given: TableDescriptor) async throws(SQLError) {
-    try changes.catalog.requireUpgrade(for: "tables that inherit", to: ClusterVersion.inheritance)
     if given.isRegional { throw .regionalInheritance }
     let child = try await changes.lock(given.id)
     let parent = try definer.bindingContext().parent(named: relation, ofTemporary: child.isTemporary)

@@ -36,7 +36,6 @@ extension Definer {
   }
 
   func applyExpiry(_ options: [OptionSyntax], isReset: Bool, to table: inout TableDescriptor) throws(SQLError) {
-    try catalog.requireUpgrade(for: "rows that expire", to: ClusterVersion.jobs)
     guard TemporarySchema.processID(of: table.schema) == nil else { throw .unsupported("expiry in a temporary table") }
     if !isReset { try TableBuilder.check(options) }
     var policy = table.traits.expiryPolicy ?? Policy(name: "", command: .expiry, isPermissive: true, roles: [])

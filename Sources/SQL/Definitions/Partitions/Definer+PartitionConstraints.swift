@@ -158,7 +158,6 @@ extension Definer {
     _ alteration: TableAlteration, as source: String, named name: String, _ role: PartitionPart.Role,
     to object: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    try requireUpgradedCluster(for: "constraints of single partitions")
     let id = try changes.table(of: object).id
     try await forgetParts(of: source, isIndex: false, in: id, changes)
     try await changes.change(.alterTable(id, alteration))
@@ -212,7 +211,6 @@ extension Definer {
       found?.held.part.constraintComment = comment.text
     }
     guard let found else { return false }
-    try requireUpgradedCluster(for: "comments on the indexes and constraints of partitions")
     try await changes.redefine(try changes.table(of: found.partition).id) { $0.store(found.held.part) }
     return true
   }
@@ -244,7 +242,6 @@ extension ConstraintBuilder {
     guard let partition = object.partition, !object.isDivided,
       partition.table != catalog.tables[table.id]?.partition?.table ?? table.id
     else { throw .referenceToPartition(at: location) }
-    try catalog.requireUpgrade(for: "foreign keys to partitions")
     var key = given
     key.referencedTable = partition.table
     key.referencedPartition = ReferencedPartition(id: object.id, number: partition.number)

@@ -44,12 +44,8 @@ extension Definer {
   func add(
     _ index: IndexDescriptor, to object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    try requireUpgradedCluster(for: "indexes of single partitions")
     let (catalog, table) = (changes.catalog, try changes.table(of: object))
     let below = catalog.partitions(below: object)
-    if index.isExclusion {
-      try catalog.requireUpgrade(for: "exclusion constraints of partitions", to: ClusterVersion.periods)
-    }
     if index.isUnique && !index.isGlobal || index.isExclusion {
       try table.requirePartitionKeys(
         catalog.partitionings(below: object), among: index.equalColumns,
@@ -106,12 +102,7 @@ extension Definer {
     if isRelation(new.name, in: table.schema) {
       throw SQLError(.duplicateTable, "relation \"\(new.name)\" already exists")
     }
-    var parts = isOnly ? unlisted(new.name, .index, below: table) : []
-    if !parts.isEmpty, catalog.clusterVersion < ClusterVersion.applications {
-      parts = []
-      try await notice(
-        SQLError("00000", "the index covers all partitions of \"\(table.name)\", in spite of ONLY"), .notice)
-    }
+    let parts = isOnly ? unlisted(new.name, .index, below: table) : []
     try await announce(parts, ofIndex: new.name, in: table, changes)
     guard try await build.run(new, on: try changes.table(table.id), ifNotExists: ifNotExists) else { return false }
     if !isOnly { try await adopt(new.name, isIndex: true, below: table, changes) }

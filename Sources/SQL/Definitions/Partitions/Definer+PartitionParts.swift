@@ -38,7 +38,6 @@ extension Definer {
   func rename(
     _ part: PartitionPart, isOwn: Bool, of object: TableDescriptor, to name: String, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    try requireUpgradedCluster(for: "names of their own for the indexes and constraints of partitions")
     let table = try changes.table(of: object)
     var renamed = part
     renamed.name = name
@@ -70,9 +69,7 @@ extension Definer {
   /// Before a partition or a column gets another name: indexes that are named after it keep theirs.
   func keepIndexNames(of partitions: [TableDescriptor], _ changes: SchemaChanges) async throws(SQLError) {
     let parts = partitions.flatMap { catalog.parts(ofPartition: $0) }.map(\.part).filter(\.role.isIndex)
-    guard let table = partitions.first?.partition?.table, !parts.isEmpty,
-      catalog.clusterVersion >= ClusterVersion.applications
-    else { return }
+    guard let table = partitions.first?.partition?.table, !parts.isEmpty else { return }
     try await changes.redefine(table) { table in for part in parts { table.store(part) } }
   }
 
@@ -84,7 +81,7 @@ extension Definer {
       held in
       !held.isOwn && held.part.role.isIndex && held.part.name.last?.isNumber == true && !stored.contains(held.part)
     }
-    guard !parts.isEmpty, catalog.clusterVersion >= ClusterVersion.applications else { return }
+    guard !parts.isEmpty else { return }
     try await changes.redefine(id) { table in for held in parts { table.store(held.part) } }
   }
 

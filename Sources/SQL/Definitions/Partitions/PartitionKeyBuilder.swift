@@ -51,7 +51,6 @@ struct PartitionKeyBuilder {
       }
       return IndexKey(expression: .column(position, table.columns[position].type), sql: "", isDescending: false)
     }
-    try context.catalog.requireUpgrade(for: "expressions in partition keys")
     var binder = try ExpressionBinder(over: table, clause: "partition key expressions", context)
     try SystemColumns.requireNone(in: syntax, over: table)
     let bound = try binder.bind(syntax)
@@ -73,13 +72,12 @@ struct PartitionKeyBuilder {
   }
 
   private func requireHash(of kind: TypeKind, at location: Int?) throws(SQLError) {
-    let always: [TypeKind] = [
-      .int2, .int4, .int8, .text, .varchar, .uuid, .date, .time, .timestamp, .timestampTZ, .boolean, .bytea,
+    let hashed: [TypeKind] = [
+      .int2, .int4, .int8, .text, .varchar, .uuid, .date, .time, .timestamp, .timestampTZ, .boolean, .bytea, .numeric,
+      .float4, .float8, .char, .name, .oid,
     ]
-    if always.contains(kind) { return }
-    let newer: [TypeKind] = [.numeric, .float4, .float8, .char, .name, .oid]
-    guard newer.contains(kind) else { throw .unsupported("PARTITION BY HASH over a column of this type", at: location) }
-    try context.catalog.requireUpgrade(for: "hash partitions by this type")
+    if hashed.contains(kind) { return }
+    throw .unsupported("PARTITION BY HASH over a column of this type", at: location)
   }
 }
 

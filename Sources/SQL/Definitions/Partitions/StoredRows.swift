@@ -30,8 +30,7 @@ struct StoredRows {
       guard let number else { return relation.isHashSharded ? nil : relation.storage }
       return relation.partitionStorages[number]?.id
     }
-    guard catalog.clusterVersion >= ClusterVersion.applications,
-      let table = catalog.tables[object.partition?.table ?? object.id], let own = storage(of: table)
+    guard let table = catalog.tables[object.partition?.table ?? object.id], let own = storage(of: table)
     else { return nil }
     (self.table, self.storage) = (table, own)
     let analyzed = number == nil ? catalog.statistics(of: table)?.rowCount : catalog.rowCount(ofPartition: object)

@@ -57,7 +57,7 @@ extension Succession {
       part.name = key.name
       named.append(part)
     }
-    if !named.isEmpty, changes.catalog.clusterVersion >= ClusterVersion.applications {
+    if !named.isEmpty {
       try await changes.redefine(table.id) { [named] table in for part in named { table.store(part) } }
     }
     for (position, column) in former.columns.enumerated()
@@ -187,7 +187,6 @@ extension Succession {
         return part == held.part ? nil : part
       }
       if commented.isEmpty { return }
-      try definer.requireUpgradedCluster(for: "comments on the indexes and constraints of partitions")
       return try await changes.redefine(table.id) { table in for part in commented { table.store(part) } }
     }
     try await changes.redefine(table.id) { table in

@@ -67,7 +67,7 @@ struct Succession {
       }
       // The object's own triggers have switches of their own.
       let needsMark = top.isDivided || member.shown.foreignKeys.contains { !$0.enabledIn.referring.contains(object.id) }
-      member.isDisabled = catalog.storesEnabledObjects && needsMark && (wasTableDisabled || object.skipsForeignKeys)
+      member.isDisabled = needsMark && (wasTableDisabled || object.skipsForeignKeys)
       return member
     }
     for member in members {
@@ -137,11 +137,9 @@ struct Succession {
         hint: "Drop that first, and create it again afterwards.")
     }
     try await definer.drop([try definer.authorize(replacing: top.object)], cascade: false, by: "ALTER TABLE")
-    if changes.catalog.clusterVersion >= ClusterVersion.applications {
-      var ids: [TableID: TableID] = [:]
-      for member in members { ids[try successor(of: member).id] = member.object.id }
-      try await changes.change(.inheritIDs(ids))
-    }
+    var ids: [TableID: TableID] = [:]
+    for member in members { ids[try successor(of: member).id] = member.object.id }
+    try await changes.change(.inheritIDs(ids))
     var keys: [UnprovenKey] = []
     for member in members {
       keys += try await passOnParts(of: member)
@@ -200,7 +198,6 @@ struct Succession {
       partition.setDefault(isForeign ? nil : own.defaultValue, of: column)
     }
     if order != order.sorted() {
-      try definer.requireUpgradedCluster(for: "partitions with their own order of columns")
       partition.columnOrder = order
     }
     var object = TableDescriptor(.partition(partition), schema: member.object.schema, name: member.object.name)

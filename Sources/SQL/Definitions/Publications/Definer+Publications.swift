@@ -11,9 +11,6 @@ import Values
 extension Definer {
   func define(_ syntax: PublicationSyntax) async throws(SQLError) {
     let changes = try schemaChanges(syntax.command, isOneStep: false)
-    guard catalog.clusterVersion >= ClusterVersion.changes else {
-      return try catalog.requireUpgrade(for: "publications", to: ClusterVersion.changes)
-    }
     var object: TableDescriptor
     if case .create(let hasAllTables) = syntax.action {
       object = try await createPublication(syntax.name, hasAllTables: hasAllTables, changes)

@@ -34,7 +34,6 @@ struct RegionalDefiner {
 
   /// Leaves a table alone that has this placement. The caller has to `settle` it.
   func place(_ id: TableID, as placement: RowPlacement, _ changes: SchemaChanges) async throws(SQLError) {
-    try changes.catalog.requireUpgrade(for: "regional tables", to: ClusterVersion.regionalTables)
     if changes.catalog.hasFamily(try changes.table(id)) { throw .regionalInheritance }
     if placement.isMet(by: RowPlacement(of: try changes.table(id), in: changes.catalog)) { return }
     // A mistake shows before any writer has to wait.

@@ -12,9 +12,6 @@ extension Definer {
     let context = bindingContext()
     let table = try table(ofStatistics: syntax.relation)
     let name = RelationSyntax(schema: syntax.names.dropLast().last, name: syntax.names.last ?? "")
-    guard catalog.clusterVersion >= ClusterVersion.derivedStatistics else {
-      return try await noticeNotKept("before the upgrade of the cluster is finalized")
-    }
     if context.isTemporary(new: name) { return try await noticeNotKept("in pg_temp") }
     let schema = syntax.names.isEmpty ? table.schema : try targetSchema(of: syntax.names)
     if syntax.names.isEmpty, !table.isTemporary { try requireCreation(in: schema) }

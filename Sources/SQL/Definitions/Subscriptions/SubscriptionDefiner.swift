@@ -19,7 +19,6 @@ struct SubscriptionDefiner {
 
   func run() async throws(SQLError) {
     try session.requireWritable(syntax.command)
-    try catalog.requireUpgrade(for: "subscriptions", to: ClusterVersion.changes)
     switch syntax.action {
     case .create(let connection): try await create(connection)
     case .drop(let ifExists):

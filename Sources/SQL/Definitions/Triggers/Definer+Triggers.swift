@@ -23,7 +23,6 @@ extension Definer {
     }
     let known = table.trigger(named: name).flatMap { catalog.isCopy($0, in: table) ? nil : $0 }
     if case .create(let syntax) = change {
-      try requireUpgradedCluster(for: "triggers")
       _ = try authorize(addingTriggerTo: table)
       let trigger = try TriggerBuilder(table: catalog.presentedInTableOrder(table), context: context).build(syntax)
       for partition in trigger.isForEachRow ? catalog.partitions(below: table) : [] {
@@ -42,7 +41,6 @@ extension Definer {
       }
       let switched: TextMap<TriggerDescriptor.Enabling> = trigger.isForEachRow ? [name: .origin] : [:]
       return try await changes.changeTriggers(of: table, switched: switched) { () async throws(SQLError) in
-        if trigger.isForEachRow { try changes.catalog.requireNoDisabledPartition(below: table) }
         try changes.catalog.requireFreeName(of: trigger, aroundPartitionsOf: table)
         try await changes.redefine(table.id) { $0.put(trigger) }
       }
@@ -92,15 +90,10 @@ extension Definer {
     _ changes: SchemaChanges
   ) async throws(SQLError) {
     let named = changes.catalog.rowTriggers(of: table).filter { name == nil || $0.name == name }
-    if !changes.catalog.storesEnabledObjects, named.contains(where: { changes.catalog.isCopy($0, in: table) }) {
-      throw .unsupported(
-        "enabling or disabling a trigger for one partition of its table", hint: "Do it to the partitioned table.")
-    }
     if let name, named.isEmpty, table.trigger(named: name) == nil { throw Self.missing(name, on: table) }
     var switched: TextMap<TriggerDescriptor.Enabling> = [:]
     for trigger in named { switched[trigger.name] = enabling }
     try await changes.changeTriggers(of: table, switched: switched, isOnly: isOnly) { () async throws(SQLError) in
-      if enabling != .disabled, !switched.isEmpty { try changes.catalog.requireNoDisabledPartition(below: table) }
       try await changes.redefine(table.id) { $0.enableTriggers(named: name, enabling) }
     }
   }
@@ -132,26 +125,19 @@ extension Definer {
     try await changes.changeTriggers(of: object, switched: switched) { () async throws(SQLError) in
       try await setMark(isDisabled, of: object, changes)
     }
-    if isDisabled || changes.catalog.storesEnabledObjects { return }
-    for trigger in changes.catalog.ancestors(of: object).flatMap(\.triggers)
-    where trigger.isForEachRow && trigger.enabling == .disabled {
-      let hint = "Enable it on the partitioned table."
-      try await notice(SQLError("01000", "trigger \"\(trigger.name)\" stays disabled", hint: hint), .warning)
-    }
   }
 
   private func setMark(_ isDisabled: Bool, of object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError)
   {
-    let marksDivided = changes.catalog.storesEnabledObjects
     let below = changes.catalog.partitions(below: try changes.table(object.id))
     for part in below {
-      let isMarked = isDisabled && object.partition != nil && (marksDivided || !part.isDivided)
+      let isMarked = isDisabled && object.partition != nil
       if part.skipsForeignKeys != isMarked { try await changes.redefine(part.id) { $0.skipsForeignKeys = isMarked } }
     }
     let table = try changes.table(of: object)
     let within = Set(([object] + below).map(\.id))
     // Their own keys stay as they are.
-    let spared = isDisabled && marksDivided ? below : []
+    let spared = isDisabled ? below : []
     let unmarked = table.skipsForeignKeys ? [] : below.filter { !$0.skipsForeignKeys }.map(\.id)
     func cover(_ enabled: inout [TableID], isSpared: Bool) {
       if isSpared {
@@ -175,7 +161,7 @@ extension Definer {
     }
     if object.partition != nil { try await changes.redefine(table.id) { coverKeys(of: &$0) } }
     try await changes.redefine(object.id) { own in
-      own.skipsForeignKeys = isDisabled && (own.partition == nil || marksDivided || !own.isDivided)
+      own.skipsForeignKeys = isDisabled
       own.enableTriggers(named: nil, isDisabled ? .disabled : .origin)
       coverKeys(of: &own)
     }
@@ -199,11 +185,10 @@ extension Definer {
         }
       }
     }
-    let canCopy = changes.catalog.storesEnabledObjects
     try await changes.redefine(table.id) { table in
       table.skipsForeignKeys = false
-      if canCopy, !isForPartitions { return }
-      for trigger in table.triggers where trigger.enabling == .disabled && (trigger.isForEachRow || isForPartitions) {
+      guard isForPartitions else { return }
+      for trigger in table.triggers where trigger.enabling == .disabled {
         table.enableTriggers(named: trigger.name, .origin)
       }
     }
@@ -258,15 +243,6 @@ extension CatalogSnapshot {
     part.skipsForeignKeys || rowTriggers(of: part).contains { $0.enabling != .origin }
   }
 
-  /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions, which cannot have a copy yet.
-  fileprivate func requireNoDisabledPartition(below object: TableDescriptor) throws(SQLError) {
-    guard !storesEnabledObjects,
-      let disabled = partitions(below: object).first(where: { $0.skipsForeignKeys && !$0.isDivided })
-    else { return }
-    throw .unsupported(
-      "enabling a trigger above the partition \"\(disabled.name)\", whose triggers are disabled,",
-      hint: "Run ENABLE TRIGGER ALL for that partition first.")
-  }
 }
 
 extension TableDescriptor {

@@ -39,7 +39,7 @@ extension SchemaChanges {
   /// - Precondition: it has no copies, and those above it have theirs.
   func copyTriggers(to id: TableID, wanted: (String) -> TriggerDescriptor.Enabling?) async throws(SQLError) {
     let part = try table(id)
-    guard catalog.storesEnabledObjects, let parent = catalog.ancestors(of: part).first else { return }
+    guard let parent = catalog.ancestors(of: part).first else { return }
     var copies: [TriggerDescriptor] = []
     for var trigger in catalog.rowTriggers(of: parent) {
       let above = trigger.enabling

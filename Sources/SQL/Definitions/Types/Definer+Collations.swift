@@ -7,7 +7,6 @@ import Values
 extension Definer {
   func createCollation(_ name: RelationSyntax, _ options: [OptionSyntax], ifNotExists: Bool) async throws(SQLError) {
     let changes = try schemaChanges("CREATE COLLATION")
-    try requireUpgradedCluster(for: "collations")
     let schema = try TableBuilder.targetSchema(name, bindingContext())
     try requireCreation(in: schema)
     let collation = try collation(options)

@@ -12,7 +12,6 @@ extension Definer {
     var name = given
     try await session.placeTemporary(&name)
     let changes = try schemaChanges("CREATE TYPE")
-    try requireUpgradedCluster(for: "composite types")
     let schema = try schema(ofNewType: name)
     var type = TableDescriptor(.composite, schema: schema, name: name.name)
     for attribute in attributes { try add(attribute, to: &type) }

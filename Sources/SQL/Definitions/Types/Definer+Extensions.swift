@@ -20,17 +20,6 @@ extension Definer {
         .featureNotSupported, "extension \"\(name)\" is not available",
         hint: "pg_available_extensions lists those that are.")
     }
-    // Such a cluster keeps no record of it, and has most of these functions in any case.
-    if catalog.clusterVersion < ClusterVersion.applications,
-      ["pg_stat_statements", "pgcrypto", "uuid-ossp"].contains(name)
-    {
-      return
-    }
-    try requireUpgradedCluster(for: "extensions")
-    if name == "vector" { try catalog.requireUpgrade(for: "vectors", to: ClusterVersion.vectors) }
-    if known.oids.overlaps(Extension.postgis.oids.lowerBound..<Extension.earthDistance.oids.upperBound) {
-      try catalog.requireUpgrade(for: "spatial types", to: ClusterVersion.maps)
-    }
     try rights.require(.create, on: shown(facts.databaseObject(in: catalog)))
     var given = isCron ? "pg_catalog" : nil
     for option in options {
@@ -45,7 +34,6 @@ extension Definer {
       .installedExtension(name), schema: try schema(named: given, for: known),
       name: TableDescriptor.objectName(ofExtension: name))
     object.comments[.whole] = known.comment
-    if isCron { try catalog.requireUpgrade(for: "jobs", to: ClusterVersion.jobs) }
     if known.hasScript { try rights.requireSuperuser(to: "create extension \"\(name)\"") }
     let cascades = options.contains { $0.name == "cascade" }
     let base = try await schema(ofRequired: known.required, orCreateIn: cascades ? object.schema : nil)

@@ -11,7 +11,6 @@ extension Definer {
     var name = given
     try await session.placeTemporary(&name)
     let changes = try schemaChanges("CREATE TYPE")
-    try requireUpgradedCluster(for: "range types")
     let schema = try schema(ofNewType: name)
     try attributes.requireOnly(
       ["subtype", "subtype_opclass", "collation", "canonical", "subtype_diff", "multirange_type_name"],

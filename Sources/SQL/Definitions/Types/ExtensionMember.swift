@@ -41,7 +41,6 @@ struct ExtensionMember {
         hint: "A STABLE one can become IMMUTABLE. For other changes, call it from a function of your own.")
     }
     if wanted == owner.volatility(of: function) { return }
-    try changes.catalog.requireUpgrade(for: "changes of an extension's functions", to: ClusterVersion.alteredMembers)
     let id = function.id.rawValue
     try await changes.redefine(owner.id) { object in
       let others = object.immutableMembers.filter { $0 != id }

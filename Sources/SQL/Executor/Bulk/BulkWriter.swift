@@ -27,7 +27,6 @@ package final class BulkWriter: @unchecked Sendable {
   }
 
   package let codec: RowCodec
-  private let clusterVersion: UInt32
   /// For the values that errors quote.
   package let format: FormatSettings
   private let primaryKey: PrimaryKey
@@ -50,7 +49,7 @@ package final class BulkWriter: @unchecked Sendable {
 
   /// - Parameter loop: where runs are sent from.
   package init(for relation: TableDescriptor, in catalog: CatalogSnapshot, limits: ExecutionLimits, loop: any Loop) {
-    (codec, clusterVersion) = (RowCodec(table: relation), catalog.clusterVersion)
+    codec = RowCodec(table: relation)
     format = catalog.labeling()
     primaryKey = relation.primaryKey
     isByPartition = relation.hasPartitionStorages
@@ -62,7 +61,7 @@ package final class BulkWriter: @unchecked Sendable {
   /// The row has to satisfy the rules of its relation.
   package func add(_ row: Row, ordinal: Int = 0) throws(SQLError) {
     packed.removeAll(keepingCapacity: true)
-    try codec.encode(row, into: &packed, clusterVersion: clusterVersion)
+    try codec.encode(row, into: &packed)
     keyValues.removeAll(keepingCapacity: true)
     for column in primaryKey.columns { keyValues.append(row[column.column]) }
     key.removeAll(keepingCapacity: true)

@@ -37,8 +37,7 @@ package struct IndexTraining: Sendable {
         models.set(try stored.model(ofPartition: number), ofPartition: number)
         continue
       }
-      let trainer = method.trainer(
-        memoryBytesMax: limits.memoryBytesMax, clusterVersion: transaction.catalog.clusterVersion)
+      let trainer = method.trainer(memoryBytesMax: limits.memoryBytesMax)
       var scan = WholeScan(
         of: table, positions: index.columnsUsed(of: table),
         scope: table.partitioning == nil ? nil : PartitionScope(numbers: [number]), in: transaction, deadline: deadline)

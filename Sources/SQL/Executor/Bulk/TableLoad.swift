@@ -67,8 +67,7 @@ package final class TableLoad: Sendable {
     let catalog = transaction.catalog
     guard let current = catalog.tables[table.id], current.version == table.version, !current.isFrozen,
       table.indexes.allSatisfy({ $0.state == .ready }), !ingester.hasRows(in: table.id),
-      catalog.holder(of: table.id, besides: transaction.id) == nil, permission.standsAlone || isLocked(table.id),
-      mayBeReferenced || catalog.holdersOfKeys(toRowsOf: table, besides: [table.id]).isEmpty
+      catalog.holder(of: table.id, besides: transaction.id) == nil, permission.standsAlone || isLocked(table.id)
     else { return nil }
     // Each row has to be compared with the others.
     if table.indexes.contains(where: \.isExclusion) || !catalog.globalKeys(of: table).isEmpty { return nil }
@@ -93,8 +92,6 @@ package final class TableLoad: Sendable {
     }
     return tabletCount
   }
-
-  private var mayBeReferenced: Bool { transaction.catalog.clusterVersion >= ClusterVersion.referencedLoads }
 
   /// A new tablet costs about as much as writing a quarter of a batch of rows the ordinary way.
   private func isWorth(tabletCount: Int) -> Bool {
@@ -139,7 +136,7 @@ package final class TableLoad: Sendable {
       // A row may have come before the lock. Emptying the table would lose it.
       guard try await isEmpty() else { return try await insert(into: try current(table.id)) }
     }
-    _ = try await transaction.change(.truncate([table.id], isLoad: mayBeReferenced), deadline: executor.deadline)
+    _ = try await transaction.change(.truncate([table.id], isLoad: true), deadline: executor.deadline)
     if let failure = try await ingestAll() { throw located(failure.error, failure.ordinal) }
     var violations: [LoadFailure] = []
     for references in sorters.references {

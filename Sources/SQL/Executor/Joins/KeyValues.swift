@@ -1,6 +1,7 @@
 import Batches
 import Expressions
 import Plan
+import SessionState
 import Values
 
 /// The keys of a join's left side, as a condition on a column of its right side. The tablets then send no other rows.
@@ -35,7 +36,7 @@ final class KeyValues {
     let suits =
       IntegerSet.takes(type) && integers.count == parts.count
       && integers.reduce(0) { $0 + $1.count } >= Self.setCountMin
-      && executor.usesColumnCache
+      && executor.settings.optimizes
     set = suits ? IntegerSet(integers) : nil
   }
 

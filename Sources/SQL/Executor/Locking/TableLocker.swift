@@ -32,9 +32,7 @@ final class TableLocker: RowLocker {
       locked.scan.output.expressions.map { $0.foldConstants(executor.evaluation) }
       + table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
     let pipeline = RowPipeline(filter: filter, output: .rows(projection: output, limit: nil))
-    let leaderChooses =
-      locking.policy == .skipLocked && pipeline.isCheap
-      && executor.catalog.clusterVersion >= ClusterVersion.orderedLocks
+    let leaderChooses = locking.policy == .skipLocked && pipeline.isCheap
     guard let keys = try await executor.lockCandidates(of: locked, pipeline, mayIncludeOthers: leaderChooses)
     else { return nil }
     self.executor = executor

@@ -39,7 +39,7 @@ final class InitPlanOperator: Operator {
         if let error = failure.take() { throw error }
         if let step = try compute(value) { return step }
       } catch {
-        guard value.onlyReads, run.executor?.mayDefer(error) == true else { throw error }
+        guard value.onlyReads, run.executor != nil, error.isOfValues else { throw error }
         context = context.raising(error, for: value.parameter)
       }
       values.removeFirst()

@@ -233,8 +233,7 @@ extension Lookup {
   fileprivate func mayShareRead(with other: Lookup) -> Bool {
     switch (keys, other.keys) {
     case (.points, .points): true
-    case (.ranges(_, let own), .ranges(_, let others)):
-      own == others && (own == nil || executor.catalog.clusterVersion >= ClusterVersion.physicalPlans)
+    case (.ranges(_, let own), .ranges(_, let others)): own == others
     default: false
     }
   }

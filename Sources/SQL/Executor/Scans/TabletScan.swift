@@ -110,7 +110,7 @@ final class TabletScan {
   }
 
   private var isLong: Bool {
-    guard sievedKeys == nil, executor.catalog.clusterVersion >= ClusterVersion.physicalPlans else { return false }
+    guard sievedKeys == nil else { return false }
     var share = 1.0
     if case .rows = scan.output, let wanted = demand.bound ?? demand.expected {
       share = min(1, Double(wanted) / max(1, scan.rowsPassing))

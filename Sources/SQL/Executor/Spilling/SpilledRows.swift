@@ -8,7 +8,7 @@ final class SpilledRows {
   private let path: String
   private let cipher = SpillCipher()
   private var file: (any AppendFile)?
-  private var writer = ByteWriter()
+  private var writer = ByteWriter(writesBinaryJSON: true)
   private var rowsWaiting = 0
   private var pieces: [SpilledFile.Piece] = []
   private var (rowCount, byteCount) = (0, 0)
@@ -30,8 +30,6 @@ final class SpilledRows {
 
   func append(_ rows: [Row]) async throws(SQLError) {
     for row in rows {
-      // Only this process reads the file.
-      writer.writesBinaryJSON = true
       writer.writeArray(row) { $0.write($1) }
       rowsWaiting += 1
       if writer.count >= pieceByteCount { try await writePiece() }
@@ -40,7 +38,7 @@ final class SpilledRows {
 
   private func writePiece() async throws(SQLError) {
     let bytes = try cipher.apply(to: writer.bytes, at: byteCount)
-    writer = ByteWriter(reservingCapacity: bytes.count)
+    writer = ByteWriter(reservingCapacity: bytes.count, writesBinaryJSON: true)
     try space.reserve(bytes.count)
     pieces.append(
       SpilledFile.Piece(firstRow: rowCount, rowCount: rowsWaiting, offset: byteCount, byteCount: bytes.count))

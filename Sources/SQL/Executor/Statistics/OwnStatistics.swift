@@ -12,11 +12,7 @@ package final class OwnStatistics: Sendable {
   /// The same catalog with these statistics.
   package func applied(to given: CatalogSnapshot) -> CatalogSnapshot {
     if let last = latest.withLock({ $0 }), last.given === given { return last.made }
-    let made = CatalogSnapshot(
-      version: given.version, tables: given.tables, tablets: given.tablets, nodes: given.nodes,
-      tablespaces: given.tablespaces, pending: given.pending, retired: given.retired, drawn: given.drawn,
-      statistics: given.statistics.merging(tables) { _, own in own }, isBalancing: given.isBalancing,
-      clusterVersion: given.clusterVersion, revisions: given.revisions, incomplete: given.incomplete)
+    let made = given.with(given.tables, statistics: given.statistics.merging(tables) { _, own in own })
     latest.withLock { $0 = (given, made) }
     return made
   }

@@ -143,7 +143,7 @@ package struct TableAnalysis: Sendable {
         kept.map { $0[place] }, of: table.columns[position].type, rowCount: rowCount,
         isUnique: table.isUnique(position))
     }
-    guard catalog.clusterVersion >= ClusterVersion.derivedStatistics, !kept.isEmpty else { return statistics }
+    guard !kept.isEmpty else { return statistics }
     let columns = positions.enumerated().map { (place: $0, id: table.columns[$1].id) }
     let repeating = columns.filter {
       statistics.columns[$0.id].map { $0.distinctCount > 1 && $0.distinctCount < rowCount / 2 } == true

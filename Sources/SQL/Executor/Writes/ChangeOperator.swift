@@ -206,10 +206,7 @@ final class ChangeOperator: WriteOperator {
 
   private func isChangedByTrigger(_ key: [UInt8], now current: LockedRow?, _ run: Run) async throws(SQLError) -> Bool {
     if current?.version == .own { return true }
-    guard run.writer.foreignWriteCount > 0, let store = run.writer.store else { return false }
-    if current != nil {
-      return try await store.keyValues.hasChangedInVersion11(key, of: plan.table, since: run.writer.beginning)
-    }
+    guard run.writer.foreignWriteCount > 0, current == nil, let store = run.writer.store else { return false }
     // A read of the snapshot shows the transaction's own delete, and no other.
     return try await store.keyValues.get([key], in: plan.table)[key] == nil
   }

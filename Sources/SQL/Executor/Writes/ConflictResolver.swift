@@ -198,11 +198,6 @@ final class ConflictResolver {
     guard let update, writer.changedKeys?.hasWritten(key) != true, !ownKeys.contains(key) else {
       throw .secondUpdate
     }
-    if writer.foreignWriteCount > 0,
-      try await store.keyValues.hasChangedInVersion11(key, of: store.table, since: writer.beginning)
-    {
-      throw .secondUpdate
-    }
     // Before any expression of the statement sees the row.
     if update.operation.hasChecks { try await update.operation.requireChangeable(old) }
     let both = old + proposed

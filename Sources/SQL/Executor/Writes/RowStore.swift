@@ -35,7 +35,7 @@ struct RowStore: Sendable {
     }
     var own = try writes.writes(of: changes, parts, models: models)
     own.batch.number(as: (mark ?? keyValues.mark()).sequence + 1)
-    if areEarly, keyValues.base.catalog.clusterVersion >= ClusterVersion.earlyRows { own.batch.markEarly() }
+    if areEarly, keyValues.base.catalog.isOpen(.earlyRows) { own.batch.markEarly() }
     if let session { own.batch.check(table.id, in: session) }
     if !own.rekeyed.isEmpty {
       _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)

@@ -277,8 +277,7 @@ extension TreeBuilder {
     let isGuarded = !subquery.guards.isEmpty || subquery.isVolatile
     rows = placingInitValues(from: mark, over: materialized(rows)) { relation in
       // Further up it would run for rows that do not ask. An error can wait for its reader, and an effect cannot.
-      let wouldShow =
-        relation.isVolatile || relation.callsSession || planning.catalog.clusterVersion < ClusterVersion.physicalPlans
+      let wouldShow = relation.isVolatile || relation.callsSession
       return isGuarded && wouldShow || readsPresent
         || parameters.contains { relation.parameters.contains($0.parameter) }
     }

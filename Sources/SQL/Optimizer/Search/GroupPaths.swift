@@ -83,7 +83,7 @@ struct GroupPaths {
   }
 
   private func hasManyGroups(of table: TableDescriptor) -> Bool {
-    !group.keys.isEmpty && planning.usesColumnCache && planning.catalog.statistics(of: table) != nil
+    !group.keys.isEmpty && planning.context.optimizes && planning.catalog.statistics(of: table) != nil
       && !relation.isVolatile
       && inputRows >= Self.manyRowsMin && rows * Self.rowsOfGroupMin > inputRows
   }

@@ -148,7 +148,7 @@ struct TableAccess {
     var perOutput = Cost.row
     var setUp = 0.0
     // A long scan goes over columns, which the node may keep.
-    if lookedAt > 5_000, order.count == 0, !goal.isRepeated, planning.usesColumnCache, !isLocked,
+    if lookedAt > 5_000, order.count == 0, !goal.isRepeated, planning.context.optimizes, !isLocked,
       let known = catalog.statistics(of: table)?.local
     {
       perRow = known.isInColumnCache.load(ordering: .relaxed) ? Cost.cached : Cost.cacheable

@@ -6,8 +6,7 @@ import Values
 
 /// The binary form of a tree that another node can run. It names relations by id and version.
 extension QueryTree {
-  /// What runs the tree there. The form begins with its number, and no plan of cluster version 12 does: it would have more parameters
-  /// than that release accepts.
+  /// What runs the tree there. The form begins with its number.
   package enum Runner: UInt64 {
     /// It needs no estimates. So plans that differ only in these have the same bytes, and a node gets them once.
     case leader = 0x4_0000

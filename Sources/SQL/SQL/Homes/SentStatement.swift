@@ -21,7 +21,7 @@ package struct SentStatement: Sendable {
   var facts: [Datum] = []
 
   package func encoded() -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: login.count + form.count + 256, clusterVersion: ClusterVersion.homes)
+    var writer = ByteWriter(reservingCapacity: login.count + form.count + 256, writesBinaryJSON: true)
     writer.write(login)
     writer.write(ownSettings)
     writer.write(form)

@@ -70,8 +70,6 @@ final class StandIn {
     } catch {
       // The gateway may have the memory, or the connections, that this node lacks. And this node's end is not the client's.
       if error.state.code.hasPrefix("53") || error.hasFatalState { return nil }
-      // Without its cause, the gateway would take an application's error for one of Apus.
-      if error.isRaised, data.catalog.clusterVersion < ClusterVersion.errorCauses { return nil }
       report = StatementReport(failure: error)
     }
     guard !need.isNoted, session.portals.isEmpty, let notices = sink.notices else { return nil }
@@ -84,7 +82,7 @@ final class StandIn {
     report.scans = session.registry.scans.removeAll(by: session.facts.processID)
     if !isAlone { report.draws = session.recording.draws.all }
     report.hasID = transaction.hasID
-    let bytes = report.encoded(clusterVersion: data.catalog.clusterVersion)
+    let bytes = report.encoded()
     let commits =
       borrowed.mayCommitHere && bytes.count <= Self.loggedBytesMax
       && mayLog(report, of: boundPlan, in: data.catalog)

@@ -24,8 +24,8 @@ package struct StatementReport: Sendable {
   /// For a replay of its transaction.
   var draws: [Draw] = []
 
-  package func encoded(clusterVersion: UInt32) -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 64, clusterVersion: clusterVersion)
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 64, writesBinaryJSON: true)
     writer.writeOptional(failure) { $0.write($1) }
     writer.writeCount(affectedCount)
     writer.writeCount(countInWith)
@@ -50,7 +50,7 @@ package struct StatementReport: Sendable {
       writer.writeCount(counted.count)
     }
     writer.write(hasID)
-    if clusterVersion >= ClusterVersion.reportedDraws, !draws.isEmpty { writer.writeArray(draws) { $1.write(to: &$0) } }
+    if !draws.isEmpty { writer.writeArray(draws) { $1.write(to: &$0) } }
     return writer.bytes
   }
 }

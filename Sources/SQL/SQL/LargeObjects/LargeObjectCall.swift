@@ -42,7 +42,6 @@ struct LargeObjectCall {
       try await session.portals.keepRows(in: session.transaction?.data, writing: true)
     }
     if [.create, .createAny, .fromBytes].contains(function) {
-      try session.catalog.requireUpgrade(for: "large objects", to: ClusterVersion.largeObjects)
       let tablespace = session.facts.databaseObject(in: session.catalog).tablespace
       try await LargeObjectTable.objects.create(in: tablespace, session.dataPlane)
     }

@@ -28,7 +28,7 @@ final class RecordingSink: ResultSink, @unchecked Sendable {
 
   var client: (any ResultSink)?
   private var shown = ShownResult()
-  private var scratch = ByteWriter(clusterVersion: ClusterVersion.known.upperBound)
+  private var scratch = ByteWriter(writesBinaryJSON: true)
   private var repeatsInput = false
 
   private static let scratchBytesMax = 64 << 10

@@ -79,7 +79,7 @@ final class AdvisoryLocks {
       do throws(SQLError) {
         let request = try await AdvisoryLockRequest(
           for: key, of: database, call, in: dataPlane, options, deadline: deadline)
-        try await acquire(key, isShared: call.isShared, by: request, in: dataPlane.catalog)
+        try await acquire(key, isShared: call.isShared, by: request)
       } catch {
         guard call.action == .tryLock, error.state == .lockNotAvailable else { throw error }
         return false
@@ -95,9 +95,7 @@ final class AdvisoryLocks {
   }
 
   /// Gets a mode that the session lacks. Where this fails, the session still has the other one.
-  private func acquire(_ key: Key, isShared: Bool, by request: AdvisoryLockRequest, in catalog: CatalogSnapshot)
-    async throws(SQLError)
-  {
+  private func acquire(_ key: Key, isShared: Bool, by request: AdvisoryLockRequest) async throws(SQLError) {
     guard let hold = holds[key] else {
       var hold = Hold()
       hold[isShared: isShared].transactions = [try await request.run()]
@@ -105,14 +103,12 @@ final class AdvisoryLocks {
       return
     }
     if isShared {
-      guard catalog.clusterVersion >= ClusterVersion.keptKeys else { return }
       do throws(SQLError) {
         try await reserve(key, by: request, mayWait: false)
       } catch  where error.state == .lockNotAvailable {
         // A leader of the previous release allows no lock beside an exclusive one, which then has to stay.
       }
     } else {
-      try catalog.requireUpgrade(for: "advisory locks that become exclusive", to: ClusterVersion.keptKeys)
       if !hold.isReserved { try await reserve(key, by: request, mayWait: true) }
       let transaction = try await request.upgrade.run()
       holds[key]?.exclusive.transactions = [transaction]

@@ -3,7 +3,7 @@ import Values
 
 /// What the names of tables and columns meant when a transaction took a weak lock on them, as pg_dump does.
 ///
-/// A change can pass such a lock if it began first, or runs on a node of cluster version 13. A name that is gone fails by itself. One that has passed to another table or
+/// A change can pass such a lock if it began first. A name that is gone fails by itself. One that has passed to another table or
 /// column would yield other values without a word.
 struct LockedNames {
   private var tables: [TableDescriptor] = []

@@ -58,7 +58,6 @@ package struct LogicalMessage: Sendable {
 
   static func table(of tablespace: TableID, in dataPlane: any DataPlane) async throws(SQLError) -> TableDescriptor {
     if let table = dataPlane.catalog.messages(in: tablespace) { return table }
-    try dataPlane.catalog.requireUpgrade(for: "logical messages", to: ClusterVersion.steps)
     let name = TableName.messages(in: tablespace)
     let stored = columns.enumerated().map { place, column in
       ColumnDescriptor(

@@ -17,7 +17,7 @@ extension SQLSessionFactory {
         .objectNotInPrerequisiteState, "database \"\(facts.database)\" is not currently accepting connections")
     }
     facts.locale = database.database?.locale ?? DatabaseLocale()
-    if catalog.clusterVersion >= ClusterVersion.dialects { facts.dialect = database.database?.dialect ?? .postgres15 }
+    facts.dialect = database.database?.dialect ?? .postgres15
     let role = object.role ?? RoleDescriptor()
     // The owners of many tables cannot log in.
     if facts.expiringTable != nil { return }

@@ -110,7 +110,7 @@ struct ExplainRun {
       session.transaction?.data?.seesOwnCatalog != true, let place = execution.planned?.place,
       let tree = plan.statement.body.queries.first?.tree
     else { return nil }
-    return LeaderQuery(tree, place, in: execution.executor.catalog, isCounted: true)
+    return LeaderQuery(tree, place, isCounted: true)
   }
 
   /// Commits a statement that is all of its transaction.

@@ -55,7 +55,7 @@ final class PlannedStatement: Sendable {
       mayGoHome && !(explained ?? plan).changesRegionalRows(in: context.catalog) ? HomeKey(explained ?? plan) : nil
     homeKey = isOneWrite && home?.drawsValues == false ? nil : home
     if case .select(let query) = plan.body, let place {
-      leaderQuery = LeaderQuery(query.tree, place, in: context.catalog)
+      leaderQuery = LeaderQuery(query.tree, place)
     } else {
       leaderQuery = nil
     }

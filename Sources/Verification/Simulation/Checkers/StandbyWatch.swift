@@ -70,8 +70,7 @@ final class StandbyWatch {
     shared.end()
     // The slot would delay what the other checks wait for: that nodes leave, and that rules have rows erased.
     let hasRules = try insist(on: source) { $0.catalog.current.hasConfiningRule }
-    let isBeforeUpgrade = time.map(shared.isBeforeUpgrade) == true
-    let hasHistory = !source.changes.isLeaving && !hasRules && !isBeforeUpgrade && !random.oneIn(20)
+    let hasHistory = !source.changes.isLeaving && !hasRules && !random.oneIn(20)
     fork = (common, hasHistory)
     if hasHistory { return }
     try insist(on: source) { core in
@@ -195,8 +194,6 @@ extension StandbyWatch {
       var started: Set<ObjectIdentifier> = []
       /// Of the source, by the raw times at which windows have ended.
       var samples: [UInt64: BackupWatch.Sample] = [:]
-      /// The ends of the windows that the source has answered below the cluster version that can rewind.
-      var endsBeforeUpgrade: Set<UInt64> = []
       var hasCopied = false
       var isCut = false
       var isOver = false
@@ -233,7 +230,6 @@ extension StandbyWatch {
 
     var problem: String? { state.withLock(\.problem) }
     func sample(at time: UInt64) -> BackupWatch.Sample? { state.withLock { $0.samples[time] } }
-    func isBeforeUpgrade(_ time: UInt64) -> Bool { state.withLock { $0.endsBeforeUpgrade.contains(time) } }
     func cutLinkAfterFirstCopy() { state.withLock { $0.isCut = $0.hasCopied } }
     func end() { state.withLock { $0.isOver = true } }
     private func note(_ problem: String) { state.withLock { $0.problem = $0.problem ?? problem } }
@@ -266,12 +262,7 @@ extension StandbyWatch {
         try await BackupWatch.sample(of: nil, at: core)
       }
       let end = if let read { read.time } else { try await core.gateway.timeForBackup() }
-      state.withLock { state in
-        if let read { state.samples[end.rawValue] = read }
-        if core.gateway.catalog.clusterVersion < ClusterVersion.timelines {
-          state.endsBeforeUpgrade.insert(end.rawValue)
-        }
-      }
+      if let read { state.withLock { $0.samples[end.rawValue] = read } }
       return end
     }
 

@@ -9,12 +9,13 @@ import Values
 /// out and back in, and builds an index again. Each balance is the sum of its bookings, by every way to read them. An acknowledged
 /// booking is there once, and a refused one not at all.
 ///
-/// As the workload `convert`, its tables are from cluster version 12, and the cluster converts them meanwhile.
+/// As the workload `convert`, one table begins outside of its group's tablets, and the cluster moves it there meanwhile.
 package final class TenantWorkload: Workload {
   package let tables: [NewTable] = []
-  package var setup: [String] { [Self.schema] }
+  package var setup: [String] { [Self.schema(colocatingWith: hasStrayTable ? "none" : "balances")] }
   package let clientCount = 5
   private let operationsPerClient: Int
+  private let hasStrayTable: Bool
 
   private struct State {
     /// Whether each booking was acknowledged or refused.
@@ -26,18 +27,27 @@ package final class TenantWorkload: Workload {
   private let state = Mutex(State())
   private static let tenantCount: UInt64 = 6
 
-  private static let schema = """
+  private static func schema(colocatingWith other: String) -> String {
+    """
     CREATE TABLE balances (tenant int8, account int8, amount int8 NOT NULL, PRIMARY KEY (tenant, account));
     CREATE TABLE bookings (tenant int8, id int8, account int8 NOT NULL, amount int8 NOT NULL, PRIMARY KEY (tenant, id),
       code int8, UNIQUE (tenant, code), FOREIGN KEY (tenant, account) REFERENCES balances);
     SELECT create_distributed_table('balances', 'tenant', shard_count => 2);
-    SELECT create_distributed_table('bookings', 'tenant', colocate_with => 'balances');
+    SELECT create_distributed_table('bookings', 'tenant', colocate_with => '\(other)');
     CREATE INDEX by_account ON bookings (tenant, account) INCLUDE (amount);
     INSERT INTO balances SELECT g, 0, 1 FROM generate_series(0, \(tenantCount - 1)) g;
     INSERT INTO bookings SELECT tenant, 9000000 + tenant, account, amount FROM balances
     """
+  }
 
-  package init(scale: Int) { operationsPerClient = 14 * scale }
+  package init(scale: Int, hasStrayTable: Bool = false) {
+    operationsPerClient = 14 * scale
+    self.hasStrayTable = hasStrayTable
+  }
+
+  package func prepare(_ cluster: SimulatedCluster) throws {
+    if hasStrayTable { try cluster.makeStray("bookings", inGroupOf: "balances") }
+  }
 
   package func run(_ client: SimulatedClient) async {
     for step in 0..<operationsPerClient {

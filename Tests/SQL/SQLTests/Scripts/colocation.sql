@@ -1,4 +1,3 @@
-# Cluster version 13.
 CREATE TABLE tenants (id int PRIMARY KEY, name text UNIQUE); CREATE TABLE tickets (id int, tenant int REFERENCES tenants, code int, changed_at int, PRIMARY KEY (id, tenant), UNIQUE (tenant, code)); CREATE TABLE apart (tenant int); CREATE TABLE wide (tenant bigint); CREATE TABLE other (tenant int);
 ----
 CREATE TABLE

@@ -1,4 +1,3 @@
-# Cluster version 13.
 CREATE EXTENSION citext;
 ----
 CREATE EXTENSION
@@ -237,14 +236,4 @@ ERROR: 22023: unrecognized parameter "global"
 ALTER INDEX nicks RESET (global);
 ----
 ERROR: 0A000: this form of ALTER TABLE (ResetRelOptions) is not supported
-
-CREATE TABLE b (email citext REFERENCES a (email));
-----
-ERROR: 55000: foreign keys to global keys need cluster version 14
-HINT: Upgrade all nodes, then run apus upgrade finalize.
-
-CREATE TABLE b (id int PRIMARY KEY WITH (global), region text) PARTITION BY LIST (region);
-----
-ERROR: 55000: global primary keys need cluster version 14
-HINT: Upgrade all nodes, then run apus upgrade finalize.
 

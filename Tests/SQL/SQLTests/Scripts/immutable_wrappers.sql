@@ -1,4 +1,3 @@
-# Cluster version 13.
 # An index or a generated column cannot follow a value of the writer's session or node, whatever a function promises.
 CREATE FUNCTION region() RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT yb_server_region()'; CREATE FUNCTION in_schema(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT current_schema::text || $1'; CREATE TABLE visits (page text, region text DEFAULT region());
 ----

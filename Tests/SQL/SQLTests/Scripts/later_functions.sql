@@ -1,4 +1,3 @@
-# Cluster version 12.
 # Functions of PostgreSQL 16 to 18.
 CREATE TABLE rings (id uuid PRIMARY KEY DEFAULT uuidv7(), n int, doc json); INSERT INTO rings (n, doc) SELECT n, CASE WHEN n = 7 THEN '{}'::json END FROM generate_series(1, 300) n;
 ----

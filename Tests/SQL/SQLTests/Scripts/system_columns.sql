@@ -1,4 +1,3 @@
-# Cluster version 12.
 # A ctid names a row, but no page.
 CREATE TABLE seeds (id int PRIMARY KEY, n int); INSERT INTO seeds SELECT g, 0 FROM generate_series(1, 9) g; CREATE VIEW versions AS SELECT id, ctid AS place, xmin::text::bigint AS version FROM seeds;
 ----

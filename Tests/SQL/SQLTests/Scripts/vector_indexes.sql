@@ -1,4 +1,3 @@
-# Cluster version 13.
 # `same` says whether a vector index has answered a query, and with the rows that it yields without one.
 create extension vector;
 ----

@@ -1,4 +1,3 @@
-# Cluster version 12.
 # All answers are those of pgvector 0.8.1.
 select '[1]'::vector;
 ----

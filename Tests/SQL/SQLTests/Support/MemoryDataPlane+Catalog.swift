@@ -15,7 +15,7 @@ extension MemoryDataPlane {
 
   static let emptyCatalog = CatalogSnapshot(
     version: 0, tables: [:], tablets: [:], nodes: Dictionary(uniqueKeysWithValues: nodes.map { ($0.id, $0) }),
-    clusterVersion: ClusterVersion.applications)
+    clusterVersion: ClusterVersion.oldest)
 
   /// Gives a plane that is still empty another cluster version.
   /// - Parameter regions: one for each node, in place of the one that they share.
@@ -28,16 +28,6 @@ extension MemoryDataPlane {
     }
     state.withLock { state in
       state.catalog = CatalogSnapshot(version: 0, tables: [:], tablets: [:], nodes: nodes, clusterVersion: version)
-    }
-  }
-
-  /// Raises the cluster version, and keeps the objects.
-  func upgrade(to version: UInt32) {
-    state.withLock { state in
-      let old = state.catalog
-      state.catalog = CatalogSnapshot(
-        version: old.version + 1, tables: old.tables, tablets: old.tablets, nodes: old.nodes,
-        tablespaces: old.tablespaces, statistics: old.statistics, clusterVersion: version)
     }
   }
 

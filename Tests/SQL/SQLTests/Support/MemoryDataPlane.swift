@@ -151,9 +151,8 @@ final class MemoryDataPlane: DataPlane {
     try writing.withLock { _ throws(SQLError) in try mutateInTurn(mutation) }
   }
 
-  private func mutateInTurn(_ given: TableMutation) throws(SQLError) -> MutationResult {
-    let table = try target(given.table, version: given.schemaVersion)
-    let mutation = given.forVersion11(of: table)
+  private func mutateInTurn(_ mutation: TableMutation) throws(SQLError) -> MutationResult {
+    let table = try target(mutation.table, version: mutation.schemaVersion)
     var result = MutationResult(affectedCount: 0, returned: [])
     func returned(_ row: Row, _ change: RowChange) throws(SQLError) {
       result.affectedCount += 1
@@ -175,17 +174,15 @@ final class MemoryDataPlane: DataPlane {
           try returned(row, RowChange(old: nil, new: row))
           continue
         }
+        if mutation.isBlind {
+          added[key] = row
+          try returned(row, RowChange(old: existing, new: row))
+          continue
+        }
         switch onConflict {
         case .fail: throw duplicate(row, table)
         case .doNothing: continue
-        case .update(let assignments, let filter):
-          guard added[key] == nil else {
-            throw SQLError(.cardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time")
-          }
-          if let filter, try !filter.isTrue(row: existing + row, context()) { continue }
-          let updated = try self.updated(existing, existing + row, assignments, table)
-          added[key] = updated
-          try returned(updated, RowChange(old: existing, new: updated))
+        case .update: throw SQLError(.internalError, "a tablet does not resolve the conflicts of an insert")
         }
       }
       let written = added

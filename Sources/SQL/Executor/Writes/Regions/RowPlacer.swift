@@ -103,8 +103,3 @@ final class RowPlacer {
     return keys.missing(for: orphan)
   }
 }
-
-extension ClusterVersion {
-  /// `TableMutation.hasEarlyRows`.
-  static let earlyRows: UInt32 = 15
-}

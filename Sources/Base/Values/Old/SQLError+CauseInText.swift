@@ -1,7 +1,6 @@
 extension SQLError {
-  /// The cause of an error that has arrived in the form of cluster version 13, which has only the text.
-  /// Nodes of that version decide by these texts themselves, so the texts must stay while such nodes are served.
-  var causeInVersion13: Cause? {
+  /// The cause of an error that was written without one, as earlier releases did. It follows from the texts of those releases.
+  var causeInText: Cause? {
     let texts: [(state: SQLState, start: String, end: String, cause: Cause)] = [
       ("40001", "could not serialize access due to", "", .concurrentChange),
       ("40001", "tuple to be locked was already moved to another partition", "", .movedToOtherPartition),
