@@ -23,9 +23,9 @@ package struct UnusedSchema: Sendable {
     guard let table = transaction.catalog.tables[anyData.table] else { return }
     var read = anyData
     read.schemaVersion = try await transaction.keepWritersOut(of: table).version
-    transaction.beginStatement()
+    transaction.beginStatement(reading: nil)
     guard untouched(transaction.catalog).contains(where: { $0.objects.sorted() == objects.sorted() }),
-      try await transaction.read(read, locking: nil, deadline: nil).next() == nil
+      try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: nil).next() == nil
     else {
       throw SQLError(
         .objectNotInPrerequisiteState, "the cluster is not empty: a client has changed schema \(table.schema)")

@@ -27,18 +27,21 @@ package final class RedisFront: Sendable {
 
   package var counters: RedisCounters { services.counters }
 
-  /// Lets the node's leaders run the batches that other nodes send.
+  /// Decodes the batches of reads that other nodes send.
   /// - Parameter plans: decodes those of other modules.
-  package func acceptBatches(besides plans: @escaping LeaderPlanDecoder) {
-    let tables = services.databases.known
-    services.plane.acceptPlans { [weak services] bytes, catalog in
+  package func planDecoder(besides plans: @escaping LeaderPlanDecoder) -> LeaderPlanDecoder {
+    { [weak services, tables = services.databases.known] bytes, catalog in
       guard BatchTarget.begins(bytes) else { return plans(bytes, catalog) }
       var reader = ByteReader(bytes)
       return (try? BatchTarget(from: &reader))?.resolved(in: catalog, by: tables).map {
         ReadBatchPlan($0, services)
       }
     }
-    services.plane.acceptPrograms { [weak services] bytes in
+  }
+
+  /// Decodes the batches with writes that other nodes send.
+  package var programDecoder: WriteProgramDecoder {
+    { [weak services] bytes in
       BatchTarget.begins(bytes) ? try? WriteBatchProgram(decoding: bytes, services) : nil
     }
   }

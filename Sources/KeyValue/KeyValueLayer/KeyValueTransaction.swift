@@ -41,7 +41,8 @@ package struct KeyValueTransaction: Sendable {
   /// The rows at some keys in the snapshot, with the transaction's own writes.
   package func get(_ keys: [[UInt8]], in relation: TableDescriptor) async throws(SQLError) -> [[UInt8]: Row] {
     if keys.isEmpty { return [:] }
-    let found = try await base.read(read(.points(keys.sortedOnce), of: relation), locking: nil, deadline: deadline)
+    let found = try await base.read(
+      read(.points(keys.sortedOnce), of: relation), seeing: .snapshot, locking: nil, deadline: deadline)
     return try Self.byKey(try await found.all(), of: relation)
   }
 
@@ -52,14 +53,14 @@ package struct KeyValueTransaction: Sendable {
   ) async throws(SQLError) -> any RowBatches {
     var read = read(.ranges([range]), of: relation)
     (read.isOrdered, read.ownWritesThrough) = (true, mark)
-    return try await base.read(read, locking: nil, deadline: deadline)
+    return try await base.read(read, seeing: .snapshot, locking: nil, deadline: deadline)
   }
 
   /// Those of some keys that have a row in the snapshot. It reads no other column: one may be newer than the snapshot.
   package func present(_ keys: [[UInt8]], in relation: TableDescriptor) async throws(SQLError) -> [[UInt8]] {
     if keys.isEmpty { return [] }
     let read = read(.points(keys.sortedOnce), of: relation, columns: relation.keyPositions)
-    let rows = try await base.read(read, locking: nil, deadline: deadline).all()
+    let rows = try await base.read(read, seeing: .snapshot, locking: nil, deadline: deadline).all()
     return try rows.map { values throws(SQLError) in try relation.documentKey(keyValues: values) }
   }
 
@@ -105,7 +106,7 @@ package struct KeyValueTransaction: Sendable {
       let rewrite = TableMutation(
         table: relation.id, schemaVersion: wish.schemaVersion, mutation: .update(.points(wish.keys), filter: nil, []),
         returning: relation.keyPositions.map { .column($0, relation.columns[$0].type) })
-      return try Self.keys(of: try await base.mutateAlone(rewrite, deadline: deadline).returned, in: relation)
+      return try Self.keys(of: try await base.write(rewrite, deadline: deadline).returned, in: relation)
     }
   }
 
@@ -116,19 +117,20 @@ package struct KeyValueTransaction: Sendable {
   {
     guard try await take(locks) else { return nil }
     let read = read(.points(keys.sortedOnce), of: relation, columns: relation.keyPositions)
-    return try Self.keys(of: try await base.readNewest(read, at: nil, deadline: deadline).all(), in: relation)
+    return try Self.keys(
+      of: try await base.read(read, seeing: .newest(), locking: nil, deadline: deadline).all(), in: relation)
   }
 
   /// - Returns: false where no tablet has taken them.
   package func take(_ given: ProxyLocks) async throws(SQLError) -> Bool {
     var locks = given
     locks.held.schemaVersion = version(locks.held.table, locks.held.schemaVersion)
-    return try await base.take(locks, deadline: deadline)
+    return try await base.lock(.proxies(locks), deadline: deadline)
   }
 
-  /// As `Transaction.probe`.
+  /// As `Transaction.lock(_:probing:deadline:)`.
   package func probe(_ reads: [TableRead], _ probe: KeyProbe) async throws(SQLError) -> [[Row]] {
-    try await base.probe(reads.map(current), probe, deadline: deadline)
+    try await base.lock(reads.map(current), probing: probe, deadline: deadline)
   }
 
   // MARK: Writes
@@ -142,7 +144,7 @@ package struct KeyValueTransaction: Sendable {
       // An assignment copies the list.
       if own != mutations[place].schemaVersion { mutations[place].schemaVersion = own }
     }
-    try await base.mutateAlone(inOrder: mutations, deadline: deadline)
+    try await base.write(inOrder: mutations, deadline: deadline)
   }
 
   package func mark() -> SavepointMark { base.mark() }

@@ -9,7 +9,7 @@ import Values
 
 /// Whole queries that run at the node which leads their tablets (see "Queries at the leader" on the module's page).
 extension Gateway {
-  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+  package func ship(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
     run(request(for: read), for: nil, deadline: deadline)
   }
 
@@ -110,8 +110,6 @@ extension Gateway {
 
   // MARK: Answering other nodes
 
-  package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) { receivedPlans.install(decoder) }
-
   func serveLeaderReads() {
     let atOnce: RequestHandlerAtOnce = { origin, bytes in
       guard let request = try? self.request(decoding: bytes) else { return nil }
@@ -144,7 +142,7 @@ extension Gateway {
 }
 
 extension GatewayTransaction {
-  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+  package func ship(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
     guard let request = request(for: read) else { return .declined }
     return gateway.run(request, for: self, deadline: deadline)
   }

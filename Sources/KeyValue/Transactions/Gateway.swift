@@ -128,7 +128,7 @@ package final class Gateway: DataPlane, Sendable {
   }
 
   /// Evaluated and committed in one tablet, in one round.
-  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+  package func ship(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     let catalog = self.catalog
     if case .lock = write.step { return nil }
     guard !catalog.isStandby else { throw .writeOnStandby }
@@ -154,8 +154,12 @@ package final class Gateway: DataPlane, Sendable {
     }
   }
 
-  package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {
-    router.tablets.acceptPrograms(decodedBy: decoder)
+  /// Lets this node run what other nodes of its build ship to it. It declines all such work until then.
+  package func accept(_ work: ShippedWork) {
+    receivedPlans.install(work.plans)
+    router.tablets.acceptPrograms(decodedBy: work.programs)
+    parts.install(work.parts)
+    homes.install(work.statements)
   }
 
   /// The mutation with steps where a slot wants them.

@@ -48,7 +48,7 @@ struct LockedReferences {
       var locks = ProxyLocks(for: documents, of: key, in: child, ranges: child.allKeys.asRanges, strength: .update)
       locks.held.locking = RowLocking(strength: .update, policy: policy)
       do throws(SQLError) {
-        _ = try await transaction.take(locks, deadline: deadline)
+        _ = try await transaction.lock(.proxies(locks), deadline: deadline)
       } catch  where error.state == .lockNotAvailable && policy == .noWait {
         // The tablet does not know which table a proxy lock stands for.
         throw SQLError(.lockNotAvailable, "could not obtain lock on row in relation \"\(table.name)\"")

@@ -104,12 +104,8 @@ final class PartService: Sendable {
   }
 }
 
-extension Gateway {
-  package func acceptParts(runBy runner: @escaping PartRunner) { parts.install(runner) }
-}
-
 extension GatewayTransaction {
-  package func run(
+  package func ship(
     _ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?
   )
     async -> PartAnswer?

@@ -25,25 +25,18 @@ package protocol DataPlane: AnyObject, Sendable {
   func read(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches
 
   /// Runs a query at its tablet's leader.
-  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome
-
-  /// Lets this node run the plans that other nodes send.
-  func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder)
-
-  /// Lets this node run the parts of queries that gateways send.
-  func acceptParts(runBy runner: @escaping PartRunner)
-
-  /// Lets this node be the home of other nodes' statements.
-  func acceptStatements(runBy runner: @escaping HomeRunner)
+  func ship(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome
 
   /// Whether this node leads a tablet, as far as it knows.
   func leads(_ tablet: TabletID) -> Bool
 
-  /// Lets this node run the programs that other nodes send with their writes.
-  func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder)
-
   /// A transaction of several statements. Nothing is sent anywhere before its first one.
   func begin(_ options: TransactionOptions) -> any Transaction
+
+  /// Locks the key of a read, with or without a row, outside of any other transaction.
+  /// - Parameter locking: names that key as its `keptKey`.
+  func keepLock(of read: TableRead, _ locking: RowLocking, options: TransactionOptions, deadline: Deadline?)
+    async throws(SQLError) -> any KeptLock
 
   /// How many tablets hold rows of this selection.
   func tabletCount(of selection: KeySelection, in table: TableDescriptor) -> Int
@@ -70,9 +63,9 @@ package protocol DataPlane: AnyObject, Sendable {
   /// The same if this node has them all; nil, with none taken, if not.
   func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]?
 
-  /// As `Transaction.run`, for a change that is a `READ COMMITTED` transaction of its own.
+  /// As `Transaction.ship`, for a change that is a `READ COMMITTED` transaction of its own.
   /// - Returns: nil where the leader declines.
-  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
+  func ship(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
 
   /// The position of a sequence, or a later one: other nodes may have values that they have not used.
   func position(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) -> SequencePosition
@@ -125,47 +118,6 @@ package protocol DataPlane: AnyObject, Sendable {
   /// Sends a signal to a session of another node.
   /// - Returns: whether there is such a session.
   func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool
-}
-
-extension DataPlane {
-  package func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]? { nil }
-  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
-  package func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) {}
-
-  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { .declined }
-  package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) {}
-  package func acceptStatements(runBy runner: @escaping HomeRunner) {}
-  package func leads(_ tablet: TabletID) -> Bool { true }
-  package func acceptParts(runBy runner: @escaping PartRunner) {}
-  package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {}
-
-  // What a data plane of one node has to say.
-  package func change(
-    _ change: CatalogChange, options: TransactionOptions, deadline: Deadline?
-  ) async throws(SQLError) -> CatalogChangeResult {
-    try await self.change(change, deadline: deadline)
-  }
-  package func works(on relation: TableID, _ isWorking: Bool) {}
-  package var catalogIsCurrent: Bool { true }
-  package func requireCurrentCatalog(deadline: Deadline?) async throws(SQLError) {}
-  package func relationSizes() async -> [TableID: UInt64] { [:] }
-  package func mind(_ locks: SessionLocks) {}
-  package var excludesReaders: Bool { false }
-  package func awaitLocks(
-    on tables: [TableID], upTo origin: SessionLocks.Origin, before session: SessionLocks,
-    in transaction: TransactionID?, options: TransactionOptions,
-    deadline: Deadline?
-  ) async throws(SQLError) {}
-  package func openTransactions() async -> [TransactionActivity] { [] }
-  package func historyHolds() async -> [HistoryHold] { [] }
-  package func replicationSlots() async -> [ReplicationSlot] { [] }
-  package func inconsistencies(of table: TableID, deadline: Deadline?) async throws(SQLError) -> [String] {
-    throw SQLError(.featureNotSupported, "checking a table needs a cluster")
-  }
-  package func otherSessions() async -> [SessionStatus] { [] }
-  package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool { false }
-  package func beginNotificationTurn() -> (any NotificationTurn)? { nil }
-  package func tell(_ messages: [ChannelMessage]) async {}
 }
 
 /// Rows of a read, pulled batch by batch. Dropping it ends the read.

@@ -213,8 +213,6 @@ package final class ApusNode: Sendable {
     limits.systemID = { [id = SystemID(of: node)] in id.value }
     let sessions = SQLSessionFactory(
       dataPlane: node.gateway, runtime: node.runtime, scheduler: node.scheduler, limits: limits)
-    StandIns.accept(on: node.gateway, runtime: node.runtime, by: sessions)
-    QueryParts.accept(on: node.gateway, runtime: node.runtime, scheduler: node.scheduler)
     changes.upkeep.start(sessions.registry)
     let passwords = gatekeeper.map { PasswordChecker(for: $0, runtime: runtime) }
     let factory = GatedSessions(core: node, inner: sessions)

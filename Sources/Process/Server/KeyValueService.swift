@@ -1,17 +1,22 @@
 import Executor
 import Node
+import Operations
 import RedisWire
 import Runtime
 import SQL
 
-/// Connects the Redis front to a node, and opens its port if the node has one.
+/// Connects the Redis front to a node, and opens its port if the node has one. With both fronts there, the node takes shipped work.
 struct KeyValueService: Sendable {
   let front: RedisFront
   private let server: RedisServer?
 
   init(on node: NodeCore, sessions: SQLSessionFactory, settings: RedisServer.Settings) async throws {
     front = RedisFront(on: node) { try await sessions.runAsSuperuser($0, on: node.runtime.loops[0]) }
-    front.acceptBatches(besides: LeaderProgram.decoder)
+    node.gateway.accept(
+      ShippedWork(
+        plans: front.planDecoder(besides: LeaderProgram.decoder), programs: front.programDecoder,
+        parts: QueryParts.runner(on: node.gateway, runtime: node.runtime, scheduler: node.scheduler),
+        statements: StandIns.runner(on: node.runtime, by: sessions)))
     server = settings.address.port == 0 ? nil : try await RedisServer.start(front, settings: settings)
     front.startSweeping()
   }

@@ -314,9 +314,9 @@ extension Definer {
       func found(by read: TableRead) async throws(SQLError) -> [Row] {
         let locking = key.hasPeriod ? Exclusion.locking : ReferencedKeys.locking
         return if transaction.hasSnapshot {
-          try await transaction.readNewest(read, locking: locking, deadline: deadline).all()
+          try await transaction.read(read, seeing: .newest(), locking: locking, deadline: deadline).all()
         } else {
-          try await transaction.read(read, locking: locking, deadline: deadline).all()
+          try await transaction.read(read, seeing: .snapshot, locking: locking, deadline: deadline).all()
         }
       }
       if key.hasPeriod {

@@ -26,7 +26,9 @@ extension Definer {
     let mark = session.openTransaction?.mark() ?? SavepointMark(sequence: 0)
     while true {
       // Until its first change, a transaction with a snapshot sees tables as they were.
-      let seesPast = session.openTransaction.map { $0.seesOwnCatalog && !$0.changesSchema } ?? false
+      let seesPast =
+        session.openTransaction.map { $0.hasOwnCatalog(by: .changesOrSnapshot) && !$0.hasOwnCatalog(by: .changes) }
+        ?? false
       let version = seesPast ? 0 : catalog.version
       basis.version = version
       do throws(SQLError) {

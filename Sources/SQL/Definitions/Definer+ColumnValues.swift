@@ -164,14 +164,14 @@ extension SchemaChanges {
     guard let transaction else { throw SQLError(.internalError, "rows are written anew without a transaction") }
     try await rewritingInPlace(id) { () throws(SQLError) in
       let table = try self.table(id)
-      transaction.beginStatement()
+      transaction.beginStatement(reading: nil)
       var mutation = TableMutation(
         table: id, schemaVersion: table.version,
         mutation: .update(.ranges([table.wholeRange]), filter: nil, assignments),
         returning: nil)
       if table.hasStableChecks { mutation.session = evaluation.session }
       guard mutation.needsCatalog || assignments.contains(where: \.value.callsRoutine) else {
-        _ = try await transaction.mutateAlone(mutation, deadline: deadline)
+        _ = try await transaction.write(mutation, deadline: deadline)
         return
       }
       // No tablet has the catalog. The change keeps other writers away from the table, so the rows need no locks.

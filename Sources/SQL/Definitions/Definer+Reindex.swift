@@ -58,7 +58,7 @@ extension Definer {
 
   /// PostgreSQL allows the statement in a read-only transaction. Such a one holds no locks, so the build runs beside it.
   private func changesOfReindex() throws(SQLError) -> SchemaChanges {
-    let holdsNothing = session.openTransaction.map { $0.options.isReadOnly && !$0.changesSchema } ?? true
+    let holdsNothing = session.openTransaction.map { $0.options.isReadOnly && !$0.hasOwnCatalog(by: .changes) } ?? true
     guard settings.isReadOnly, !settings.isOnStandby, holdsNothing else { return try schemaChanges("REINDEX") }
     let options = TransactionOptions(
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)

@@ -157,7 +157,8 @@ extension Definer {
       return true
     }
     guard table.partitioning?.lastNumber ?? 0 < Int16.max / 2 else { return false }
-    if changes.transaction?.mayMissRows(of: table.id) == true { return true }
+    let hasAllRows = try await changes.transaction?.confirm(.snapshot(of: table.id, asksTablets: false), deadline: nil)
+    if hasAllRows == false { return true }
     var read = TableRead(anyRowOf: table, in: try table.range(of: partition))
     read.pipeline.output = .rows(projection: [], limit: Self.deletedRowsMax + 1)
     let rows = try await changes.read(read)
@@ -174,8 +175,8 @@ extension Definer {
       throw SQLError(.internalError, "the rows of a partition are deleted outside of a transaction")
     }
     for (relation, range) in changes.catalog.placedRanges(of: object) {
-      transaction.beginStatement()
-      _ = try await transaction.mutateAlone(
+      transaction.beginStatement(reading: nil)
+      _ = try await transaction.write(
         TableMutation(
           table: relation, schemaVersion: try changes.table(relation).version,
           mutation: .delete(.ranges([range]), filter: nil), returning: nil), deadline: changes.deadline)
@@ -185,11 +186,11 @@ extension Definer {
   /// - Throws: 40001 where a partition has rows that the transaction's snapshot does not see.
   private func requireNoNewerRows(in object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
     guard let partition = object.partition, let transaction = changes.transaction,
-      transaction.mayMissRows(of: partition.table)
+      try await !transaction.confirm(.snapshot(of: partition.table, asksTablets: false), deadline: nil)
     else { return }
     let table = try changes.table(partition.table)
-    let rows = try await transaction.readNewest(
-      TableRead(anyRowOf: table, in: try table.range(of: partition)),
+    let rows = try await transaction.read(
+      TableRead(anyRowOf: table, in: try table.range(of: partition)), seeing: .newest(),
       locking: RowLocking(strength: .keyShare, policy: .wait), deadline: changes.deadline)
     guard try await rows.next() != nil else { return }
     throw SQLError.concurrentUpdate(

@@ -107,11 +107,11 @@ struct IndexBuild {
       TransactionOptions(isolation: .repeatableRead, isReadOnly: true, processID: changes.options.processID))
     var failure: SQLError?
     do throws(SQLError) {
-      try await reader.fixSnapshot()
+      try await reader.takeSnapshot(for: .transaction)
       try await train(index, of: table, in: reader) { mutation throws(SQLError) in
         let writer = changes.dataPlane.begin(TransactionOptions())
         do throws(SQLError) {
-          _ = try await writer.mutateAlone(mutation, deadline: changes.deadline)
+          _ = try await writer.write(mutation, deadline: changes.deadline)
           try await writer.commit(deadline: changes.deadline)
         } catch {
           await writer.rollback()
@@ -149,18 +149,18 @@ struct IndexBuild {
     let changes = self.changes
     activity.advance { $0.phase = .scanning }
     if let transaction = changes.transaction, let ingester = changes.ingester {
-      transaction.beginStatement()
+      transaction.beginStatement(reading: nil)
       return try await ingest(relation, of: table, partition: partition, in: transaction, by: ingester) {
         entries throws(SQLError) in
         throw Self.duplicate(entries[0], in: try changes.table(relation), of: try changes.table(table), changes.catalog)
       }
     }
-    _ = try await changes.transaction?.confirmSnapshot(of: table, deadline: changes.deadline)
+    try await changes.transaction?.confirm(.snapshot(of: table, asksTablets: true), deadline: changes.deadline)
     if let transaction = changes.transaction, let index = try changes.table(table).index(relation: relation),
       index.nearest != nil
     {
       try await train(index, of: table, partition: partition, in: transaction) { mutation throws(SQLError) in
-        _ = try await transaction.mutateAlone(mutation, deadline: changes.deadline)
+        _ = try await transaction.write(mutation, deadline: changes.deadline)
       }
     }
     if changes.transaction == nil, try await IndexShares(build: self, table: table, relation: relation).fill() {
@@ -213,7 +213,7 @@ struct IndexBuild {
       if let ingester = changes.dataPlane.ingester(for: reader), let table = changes.catalog.tables[id],
         let owner = table.index(relation: relation)?.layout(of: table).primaryKeyPositions
       {
-        try await reader.fixSnapshot()
+        try await reader.takeSnapshot(for: .transaction)
         let scan = changes.lockedScan(of: id)
         try await ingest(relation, of: id, within: ranges, in: reader, by: ingester) { entries throws(SQLError) in
           let keys = try entries.map { entry throws(SQLError) in try table.documentKey(keyValues: Array(entry[owner])) }
@@ -268,12 +268,12 @@ struct IndexBuild {
     }
     let projection = target.columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
     // What stood in the way may have been committed after the batch's own snapshot.
-    transaction.beginStatement()
+    transaction.beginStatement(reading: nil)
     let batches = try await transaction.read(
       TableRead(
         table: target.id, schemaVersion: target.version, selection: .points(keys.sorted(by: KeyRange.isLess)),
         pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false),
-      locking: nil, deadline: deadline)
+      seeing: .snapshot, locking: nil, deadline: deadline)
     while let stored = try await batches.next() {
       for entry in stored {
         let key = try target.documentKey(for: entry)

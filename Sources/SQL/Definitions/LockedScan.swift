@@ -98,7 +98,7 @@ struct LockedScan: Sendable {
         guard let table = dataPlane.catalog.tables[self.table] else {
           throw SQLError(.undefinedTable, "the table was dropped by another statement")
         }
-        transaction.beginStatement()
+        transaction.beginStatement(reading: nil)
         let result = try await batch(table, transaction)
         try await transaction.commit(deadline: deadline)
         return result
@@ -148,7 +148,7 @@ struct LockedScan: Sendable {
   private func rows(
     of read: TableRead, in transaction: any Transaction, locking: RowLocking?
   ) async throws(SQLError) -> [Row] {
-    let batches = try await transaction.read(read, locking: locking, deadline: deadline)
+    let batches = try await transaction.read(read, seeing: .snapshot, locking: locking, deadline: deadline)
     var rows: [Row] = []
     while let batch = try await batches.next() { rows += batch }
     return rows

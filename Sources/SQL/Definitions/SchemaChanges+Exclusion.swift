@@ -16,16 +16,16 @@ extension SchemaChanges {
       let exclusion = try Exclusion(index, of: table, in: changes.catalog)
       if changes.transaction == nil {
         for lock in try exclusion.locks(for: rows) {
-          _ = try await transaction.mutateAlone(lock, deadline: changes.deadline)
+          _ = try await transaction.write(lock, deadline: changes.deadline)
         }
-        transaction.beginStatement()
+        transaction.beginStatement(reading: nil)
       }
       try await exclusion.check(rows, isNew: true) { read throws(SQLError) in
         let batches =
           if transaction.hasSnapshot {
-            try await transaction.readCurrent(read, deadline: changes.deadline)
+            try await transaction.read(read, seeing: .current, locking: nil, deadline: changes.deadline)
           } else {
-            try await transaction.read(read, locking: nil, deadline: changes.deadline)
+            try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: changes.deadline)
           }
         var found: [Row] = []
         while let batch = try await batches.next() { found += batch }

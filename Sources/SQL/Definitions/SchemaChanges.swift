@@ -160,7 +160,7 @@ package struct SchemaChanges: Sendable {
 
   /// - Throws: 40001 where the transaction's snapshot lacks rows of a locked table. Its later reads would mix both states.
   func requireSnapshot(of table: TableDescriptor) async throws(SQLError) {
-    guard try await transaction?.confirmSnapshot(of: table.id, deadline: deadline) ?? true else {
+    guard try await transaction?.confirm(.snapshot(of: table.id, asksTablets: true), deadline: deadline) ?? true else {
       throw SQLError.concurrentUpdate(
         detail: "Table \"\(table.name)\" has changed since the transaction's snapshot.",
         hint: "Run the transaction again, or lock the table before its first query.")
@@ -170,7 +170,7 @@ package struct SchemaChanges: Sendable {
   /// Constraints hold for the newest rows, whatever the transaction's snapshot is.
   package func read(_ read: TableRead) async throws(SQLError) -> any RowBatches {
     guard let transaction else { return try await dataPlane.read(read, deadline: deadline) }
-    return try await transaction.readCurrent(read, deadline: deadline)
+    return try await transaction.read(read, seeing: .current, locking: nil, deadline: deadline)
   }
 
   package func isEmpty(_ table: TableDescriptor) async throws(SQLError) -> Bool {

@@ -14,7 +14,7 @@ extension Executor {
   /// the rows.
   func results(of subqueries: [PhysicalSubquery]) async throws(SQLError) -> [Expression?] {
     // What they read, and what the statement around them reads or searches, is of one time.
-    if subqueries.readTables() { try await transaction?.takeSnapshot() }
+    if subqueries.readTables() { try await transaction?.takeSnapshot(for: .statement) }
     var results: [Expression?] = []
     for given in subqueries {
       // It may read the values of subqueries that stand before it.
@@ -41,7 +41,7 @@ extension Executor {
     var own = self
     for (number, parameter) in plan.fixedValues {
       let subquery = plan.subqueries[number]
-      if subquery.query.bound.readsTable { try await transaction?.takeSnapshot() }
+      if subquery.query.bound.readsTable { try await transaction?.takeSnapshot(for: .statement) }
       var parameters = own.evaluation.withParameters(atLeast: parameter + 1).parameters
       do throws(SQLError) {
         parameters[parameter] = try await AppliedSubquery(subquery, at: 0, own) { $0 }.value(for: [])

@@ -116,7 +116,7 @@ package struct Executor: Sendable {
     read.usesColumnCache = locking == nil && settings.optimizes
     let batches: any RowBatches
     if let transaction {
-      batches = try await transaction.read(read, locking: locking, deadline: deadline)
+      batches = try await transaction.read(read, seeing: .snapshot, locking: locking, deadline: deadline)
     } else {
       guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
       read.processID = facts.processID
@@ -161,7 +161,7 @@ package struct Executor: Sendable {
   package func open(_ query: PhysicalQuery) async throws(SQLError) -> any Operator { try await open(query.tree, .all) }
 
   func open(_ tree: QueryTree, _ demand: Demand) async throws(SQLError) -> any Operator {
-    if tree.beginsWithSnapshot { try await transaction?.takeSnapshot() }
+    if tree.beginsWithSnapshot { try await transaction?.takeSnapshot(for: .statement) }
     func compile() throws(SQLError) -> Opener {
       var compiler = PlanCompiler(for: tree.root, isAtLeader: false, isCounted: counters != nil)
       return try compiler.compile(tree.root)
@@ -207,7 +207,7 @@ package struct Executor: Sendable {
     for table in ReadScope(of: plan, in: catalog, evaluation).tables where table.partitioning != nil {
       let nothing = RowPipeline(filter: nil, output: .rows(projection: [], limit: nil))
       _ = try await transaction.read(
-        tableRead(table, .points([]), nothing, direction: nil), locking: nil, deadline: deadline)
+        tableRead(table, .points([]), nothing, direction: nil), seeing: .snapshot, locking: nil, deadline: deadline)
     }
   }
 
@@ -238,7 +238,7 @@ package struct Executor: Sendable {
       views: session.virtualTables, filter: .conjunction(conditions))
     if view.showsDefinitions {
       let defined =
-        try await transaction?.snapshotCatalog() ?? commonRows.outermost.definitions(orElse: catalog.asDefined)
+        try await transaction?.snapshotCatalog(for: []) ?? commonRows.outermost.definitions(orElse: catalog.asDefined)
       input.catalog = ownStatistics?.applied(to: defined) ?? defined
     }
     input.keepForStatement = { [owner = commonRows.outermost] in owner.keep($0) }

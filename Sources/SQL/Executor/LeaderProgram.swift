@@ -49,7 +49,7 @@ package final class LeaderProgram: LeaderPlan {
     readableFrom = (indexTimes + relations.compactMap(\.partitionsKnownFrom)).filter { $0 < .max }.max() ?? .zero
   }
 
-  /// For `DataPlane.acceptPlans`.
+  /// For `ShippedWork.plans`.
   package static let decoder: LeaderPlanDecoder = { bytes, catalog in
     (try? QueryTree.decoding(bytes, in: catalog)).flatMap { try? LeaderProgram($0.tree, isCounted: $0.isCounted) }
   }

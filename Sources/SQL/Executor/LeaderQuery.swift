@@ -77,9 +77,9 @@ package final class LeaderQuery: Sendable {
     read.readsOtherTablets = place.readsSeveralTablets
     read.meter = meter
     guard let transaction = executor.transaction else {
-      return executor.dataPlane.run(read, deadline: executor.deadline)
+      return executor.dataPlane.ship(read, deadline: executor.deadline)
     }
-    return program.isTooNew(for: transaction) ? .declined : transaction.run(read, deadline: executor.deadline)
+    return program.isTooNew(for: transaction) ? .declined : transaction.ship(read, deadline: executor.deadline)
   }
 
   /// - Returns: nil where the gateway has to run the query.

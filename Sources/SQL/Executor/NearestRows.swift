@@ -106,7 +106,7 @@ struct NearestRows {
     let partitions = try search.partitions(context)
     let models = try await IndexModels(
       of: search.index, in: relation, partitions: partitions,
-      keptBy: executor.transaction?.changesSchema == true ? nil : catalog, seesAll: false
+      keptBy: executor.transaction?.hasOwnCatalog(by: .changes) == true ? nil : catalog, seesAll: false
     ) { read throws(SQLError) in
       let own = executor.tableRead(relation, read.selection, read.pipeline, direction: nil)
       let parts = try await executor.allRows(of: own)

@@ -38,8 +38,8 @@ package final class DatabasePlane: DataPlane {
     try await outer.read(read, deadline: deadline)
   }
 
-  package func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
-    outer.run(read, deadline: deadline)
+  package func ship(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+    outer.ship(read, deadline: deadline)
   }
 
   package func begin(_ options: TransactionOptions) -> any Transaction { view(of: outer.begin(options)) }
@@ -47,6 +47,12 @@ package final class DatabasePlane: DataPlane {
   /// A transaction of the cluster, as the sessions of this database see it.
   package func view(of transaction: any Transaction) -> any Transaction {
     DatabaseTransaction(transaction, database, views)
+  }
+
+  package func keepLock(of read: TableRead, _ locking: RowLocking, options: TransactionOptions, deadline: Deadline?)
+    async throws(SQLError) -> any KeptLock
+  {
+    try await outer.keepLock(of: read, locking, options: options, deadline: deadline)
   }
 
   package func leads(_ tablet: TabletID) -> Bool { outer.leads(tablet) }
@@ -81,8 +87,8 @@ package final class DatabasePlane: DataPlane {
     outer.cachedValues(of: sequence, count: count, in: transaction)
   }
 
-  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
-    try await outer.run(write, deadline: deadline)
+  package func ship(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    try await outer.ship(write, deadline: deadline)
   }
 
   package func position(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) -> SequencePosition
@@ -208,10 +214,9 @@ private final class DatabaseTransaction: Transaction {
   var id: TransactionID { cluster.id }
   var options: TransactionOptions { cluster.options }
   var catalog: CatalogSnapshot {
-    views.view(of: cluster.catalog, database, for: cluster.changesSchema ? cluster.id : nil)
+    views.view(of: cluster.catalog, database, for: cluster.hasOwnCatalog(by: .changes) ? cluster.id : nil)
   }
-  var changesSchema: Bool { cluster.changesSchema }
-  var seesOwnCatalog: Bool { cluster.seesOwnCatalog }
+  func hasOwnCatalog(by cause: CatalogDifference) -> Bool { cluster.hasOwnCatalog(by: cause) }
   var knownSnapshotCatalog: CatalogSnapshot? { cluster.knownSnapshotCatalog.map { views.view(of: $0, database) } }
 
   func snapshotCatalog(for scope: ObjectHistory.Scope) async throws(SQLError) -> CatalogSnapshot? {
@@ -219,14 +224,9 @@ private final class DatabaseTransaction: Transaction {
   }
 
   var hasSnapshot: Bool { cluster.hasSnapshot }
-  func mayMissRows(of table: TableID) -> Bool { cluster.mayMissRows(of: table) }
 
-  func confirmSnapshot(of table: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
-    try await cluster.confirmSnapshot(of: table, deadline: deadline)
-  }
-
-  func readCurrent(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
-    try await cluster.readCurrent(read, deadline: deadline)
+  func confirm(_ assumption: TransactionAssumption, deadline: Deadline?) async throws(SQLError) -> Bool {
+    try await cluster.confirm(assumption, deadline: deadline)
   }
 
   func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
@@ -236,52 +236,47 @@ private final class DatabaseTransaction: Transaction {
     } catch { throw database.inner(error) }
   }
 
-  func beginStatement() { cluster.beginStatement() }
-  func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { cluster.beginStatement(reading: scope) }
-  func suspendStatement() -> @Sendable () -> Void { cluster.suspendStatement() }
-  func holdSnapshot() -> (any AnyObject & Sendable)? { cluster.holdSnapshot() }
-  func confirmLocks() async throws(SQLError) { try await cluster.confirmLocks() }
-  func willLock(_ table: TableDescriptor, deadline: Deadline?) async throws(SQLError) {
-    try await cluster.willLock(table, deadline: deadline)
+  func beginStatement(reading scope: (@Sendable () -> [KeyRange])?) { cluster.beginStatement(reading: scope) }
+  func suspendStatement(holdingHistory: Bool) -> @Sendable () -> Void {
+    cluster.suspendStatement(holdingHistory: holdingHistory)
   }
-  func fixSnapshot() async throws(SQLError) { try await cluster.fixSnapshot() }
-  func takeSnapshot() async throws(SQLError) { try await cluster.takeSnapshot() }
-  func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> Bool {
-    try await cluster.takeRegionalSnapshot(reach)
+  func takeSnapshot(for use: SnapshotUse) async throws(SQLError) -> TakenSnapshot {
+    try await cluster.takeSnapshot(for: use)
   }
-  func exportSnapshot() async throws(SQLError) -> HybridTime { try await cluster.exportSnapshot() }
   func setLockTimeout(milliseconds: UInt64) { cluster.setLockTimeout(milliseconds: milliseconds) }
 
-  func read(_ read: TableRead, locking: RowLocking?, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
-    try await cluster.read(read, locking: locking, deadline: deadline)
+  func read(_ read: TableRead, seeing versions: ReadVersions, locking: RowLocking?, deadline: Deadline?)
+    async throws(SQLError) -> any RowBatches
+  {
+    try await cluster.read(read, seeing: versions, locking: locking, deadline: deadline)
   }
 
-  func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome { try await cluster.run(statement) }
+  func ship(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome { try await cluster.ship(statement) }
 
-  func run(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?) async
+  func ship(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?) async
     -> PartAnswer?
   {
-    await cluster.run(part, reading: relations, atLeaderOf: tablet, deadline: deadline)
+    await cluster.ship(part, reading: relations, atLeaderOf: tablet, deadline: deadline)
   }
 
-  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { cluster.run(read, deadline: deadline) }
+  func ship(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { cluster.ship(read, deadline: deadline) }
 
-  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
-    try await cluster.run(write, deadline: deadline)
+  func ship(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    try await cluster.ship(write, deadline: deadline)
   }
 
-  func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
-    try await cluster.load(mutation, deadline: deadline)
+  func ingest(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    try await cluster.ingest(mutation, deadline: deadline)
   }
 
-  func mutateAlone(
+  func write(
     _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
   ) async throws(SQLError) -> MutationResult {
-    try await cluster.mutateAlone(mutation, early: early, deadline: deadline)
+    try await cluster.write(mutation, early: early, deadline: deadline)
   }
 
-  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
-    try await cluster.mutateAlone(inOrder: mutations, deadline: deadline)
+  func write(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+    try await cluster.write(inOrder: mutations, deadline: deadline)
   }
 
   func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
@@ -290,31 +285,18 @@ private final class DatabaseTransaction: Transaction {
 
   func hasUndone(before mark: SavepointMark) -> Bool { cluster.hasUndone(before: mark) }
 
-  func readNewest(_ read: TableRead, locking: RowLocking, deadline: Deadline?) async throws(SQLError) -> any RowBatches
-  {
-    try await cluster.readNewest(read, locking: locking, deadline: deadline)
-  }
-
   func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow] {
     try await cluster.lock(lock, deadline: deadline)
   }
 
-  func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool {
-    try await cluster.take(locks, deadline: deadline)
+  func lock(_ lock: RowlessLock, deadline: Deadline?) async throws(SQLError) -> Bool {
+    try await cluster.lock(lock, deadline: deadline)
   }
 
-  func probe(_ reads: [TableRead], _ probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]] {
-    try await cluster.probe(reads, probe, deadline: deadline)
+  func lock(_ reads: [TableRead], probing probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]] {
+    try await cluster.lock(reads, probing: probe, deadline: deadline)
   }
 
-  func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
-  {
-    try await cluster.readNewest(read, at: time, deadline: deadline)
-  }
-
-  func newestTime(of keys: [KeyRange]) async throws(SQLError) -> HybridTime { try await cluster.newestTime(of: keys) }
-  func keepLocks(deadline: Deadline?) async throws(SQLError) { try await cluster.keepLocks(deadline: deadline) }
-  var hasLostLocks: Bool { cluster.hasLostLocks }
   func mark() -> SavepointMark { cluster.mark() }
   func rollback(to mark: SavepointMark) async throws(SQLError) { try await cluster.rollback(to: mark) }
   func commit(deadline: Deadline?) async throws(SQLError) { try await cluster.commit(deadline: deadline) }

@@ -4,6 +4,7 @@ import Glibc
 import Keys
 import Logging
 import Node
+import Operations
 import RedisWire
 import Runtime
 import SQL
@@ -265,7 +266,6 @@ package final class SimulatedCluster {
           registry.failed(node, "ended", with: $0)
         }
         let front = RedisFront(on: core) { _ = try await core.run($0, timeout: "10s") }
-        front.acceptBatches(besides: LeaderProgram.decoder)
         core.serveIndexShares()
         _ = NodeCore.sessionLimits.convertTables(
           on: core.gateway, runtime: runtime, scheduler: core.scheduler, untagged: RedisFront.untaggedTables
@@ -275,8 +275,11 @@ package final class SimulatedCluster {
         }
         let sessions = SQLSessionFactory(
           dataPlane: core.gateway, runtime: runtime, scheduler: core.scheduler, limits: NodeCore.sessionLimits)
-        StandIns.accept(on: core.gateway, runtime: runtime, by: sessions)
-        QueryParts.accept(on: core.gateway, runtime: runtime, scheduler: core.scheduler)
+        core.gateway.accept(
+          ShippedWork(
+            plans: front.planDecoder(besides: LeaderProgram.decoder), programs: front.programDecoder,
+            parts: QueryParts.runner(on: core.gateway, runtime: runtime, scheduler: core.scheduler),
+            statements: StandIns.runner(on: runtime, by: sessions)))
         if runsJobs { CronWorkload.startUpkeep(on: core, sessions) }
         registry.started(core, with: front, as: node, start: start)
       } catch {

@@ -38,7 +38,7 @@ struct CheckTests {
       let change = TableMutation(
         table: index.id, schemaVersion: index.version, mutation: try mutation(index), returning: nil)
       let transaction = core.gateway.begin(TransactionOptions())
-      _ = try await transaction.mutateAlone(change, deadline: nil)
+      _ = try await transaction.write(change, deadline: nil)
       try await transaction.commit(deadline: nil)
     }
   }
@@ -107,7 +107,7 @@ struct CheckTests {
         table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
       write.isBlind = true
       let transaction = core.gateway.begin(TransactionOptions())
-      _ = try await transaction.mutateAlone(write, deadline: nil)
+      _ = try await transaction.write(write, deadline: nil)
       try await transaction.commit(deadline: nil)
     }
     #expect(

@@ -63,7 +63,7 @@ struct CutOffGatewayTests {
       leadsTable ? leader : cluster.members.first { $0 != leader && $0 != catalogLeader })
     let transaction = try cluster.run(on: gateway) { core in
       let transaction = core.gateway.beginTransaction(TransactionOptions())
-      _ = try await transaction.mutateAlone(
+      _ = try await transaction.write(
         TableMutation(
           table: table.id, schemaVersion: table.version,
           mutation: .insert(rows: [[.int8(1), .int8(1)]], onConflict: .fail), returning: nil), deadline: nil)

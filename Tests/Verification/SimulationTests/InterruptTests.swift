@@ -20,7 +20,7 @@ struct InterruptTests {
         let mutation = TableMutation(
           table: pairs.table.id, schemaVersion: pairs.table.version,
           mutation: .insert(rows: [[.int8(Int64(key)), .int8(7)]], onConflict: .fail), returning: nil)
-        #expect(try await transaction.mutateAlone(mutation, deadline: nil).affectedCount == 1)
+        #expect(try await transaction.write(mutation, deadline: nil).affectedCount == 1)
       }
       // Both have waited for each other, say reports that come late.
       core.gateway.report(

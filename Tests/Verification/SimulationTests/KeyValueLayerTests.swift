@@ -41,7 +41,7 @@ struct KeyValueLayerTests {
       try await writer.write(batch)
       #expect(try await reader.get(keys, in: table).isEmpty)
       try await writer.commit()
-      reader.base.beginStatement()
+      reader.base.beginStatement(reading: nil)
       let found = try await reader.get(keys, in: table)
       #expect(Self.pairs(keys.compactMap { found[$0] }) == [[1, 1], [2, 20], [4, 4], [6, 60]])
     }
@@ -80,7 +80,7 @@ struct KeyValueLayerTests {
       let found = try local.lock(keys, in: table, locking)
       return keys.compactMap { found[$0] }
     }
-    return try await transaction.base.run(write, deadline: nil).map { pairs($0.returned) }
+    return try await transaction.base.ship(write, deadline: nil).map { pairs($0.returned) }
   }
 
   @Test("gives the same through the gateway and in a program at the leader", arguments: [false, true])
@@ -102,7 +102,7 @@ struct KeyValueLayerTests {
       #expect(try await Self.write(refused, in: writer, isLocal: isLocal, table, keys) == nil)
       #expect(try await Self.write(locked, in: other, isLocal: isLocal, table, keys) == nil)
       try await writer.commit()
-      other.base.beginStatement()
+      other.base.beginStatement(reading: nil)
       let found = try await other.get(keys, in: table)
       #expect(Self.pairs(keys.compactMap { found[$0] }) == expected)
     }
@@ -120,7 +120,7 @@ struct KeyValueLayerTests {
       try await write([1, 2, 3, 4], in: first)
       try await first.commit()
       try await write([4], in: transaction)
-      try await transaction.base.takeSnapshot()
+      try await transaction.base.takeSnapshot(for: .statement)
       let mark = transaction.mark()
       try await write([2], in: other)
       try await other.commit()

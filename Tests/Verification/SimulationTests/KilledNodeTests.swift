@@ -51,7 +51,7 @@ struct KilledNodeTests {
     let gateway = try #require(cluster.members.first { $0 != leader })
     try cluster.run(on: gateway) { core in
       let table = try PairTable("t", at: core).table
-      _ = try await core.gateway.beginTransaction(TransactionOptions()).mutateAlone(
+      _ = try await core.gateway.beginTransaction(TransactionOptions()).write(
         TableMutation(table: table.id, schemaVersion: table.version, mutation: row, returning: nil), deadline: nil)
     }
     let killed = cluster.world.nowNanoseconds

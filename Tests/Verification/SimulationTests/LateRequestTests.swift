@@ -107,7 +107,7 @@ extension NodeCore {
     _ key: Int64, into name: String, _ transaction: any Transaction, patience: UInt64 = 10_000_000_000
   ) async throws(SQLError) {
     let table = try PairTable(name, at: self).table
-    _ = try await transaction.mutateAlone(
+    _ = try await transaction.write(
       TableMutation(
         table: table.id, schemaVersion: table.version,
         mutation: .insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail), returning: nil),

@@ -127,7 +127,7 @@ struct MergeTests {
     let error = try cluster.run(on: 1) { core -> SQLError? in
       let transaction = core.gateway.begin(TransactionOptions())
       let table = try PairTable("t", at: core).table
-      _ = try await transaction.mutateAlone(
+      _ = try await transaction.write(
         TableMutation(
           table: table.id, schemaVersion: table.version,
           mutation: .insert(rows: [[.int4(1_000), .int4(0)]], onConflict: .fail), returning: nil), deadline: nil)

@@ -15,7 +15,7 @@ struct OverlappingStatementTests {
     let asker = try #require(cluster.members.first { $0 != leader })
     let insert = { @Sendable (key: Int64, transaction: any Transaction, core: NodeCore) async throws in
       let table = try PairTable("t", at: core).table
-      _ = try await transaction.mutateAlone(
+      _ = try await transaction.write(
         TableMutation(
           table: table.id, schemaVersion: table.version,
           mutation: .insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail), returning: nil), deadline: nil)

@@ -34,7 +34,7 @@ struct ReindexTests {
           table: index.id, schemaVersion: index.version, mutation: .delete(.points([entry]), filter: nil),
           returning: nil)
         let transaction = core.gateway.begin(TransactionOptions())
-        _ = try await transaction.mutateAlone(damage, deadline: nil)
+        _ = try await transaction.write(damage, deadline: nil)
         try await transaction.commit(deadline: nil)
         return catalog.parts(of: index).count
       }

@@ -29,7 +29,7 @@ struct RetiredRelationTests {
         _ = try await core.run("INSERT INTO \(table) VALUES (1, 1), (2, 2), (3, 3)", timeout: "9s")
       }
       let transaction = core.gateway.beginTransaction(TransactionOptions(isolation: .repeatableRead))
-      try await transaction.fixSnapshot()
+      try await transaction.takeSnapshot(for: .transaction)
       return transaction
     }
     try cluster.run(on: 2) { core in
@@ -42,7 +42,7 @@ struct RetiredRelationTests {
       for table in ["kept", "dropped", "emptied"] { #expect(try await Self.count(table, transaction) == 3) }
       try await transaction.commit(deadline: nil)
       let later = core.gateway.beginTransaction(TransactionOptions(isolation: .repeatableRead))
-      try await later.fixSnapshot()
+      try await later.takeSnapshot(for: .transaction)
       #expect(try await Self.count("kept", later) == 3)
       #expect(try await Self.count("dropped", later) == 0)
       #expect(try await Self.count("emptied", later) == 1)
@@ -77,7 +77,7 @@ struct RetiredRelationTests {
         _ = try await core.run(sql, timeout: "9s")
       }
       let transaction = core.gateway.beginTransaction(TransactionOptions(isolation: .repeatableRead))
-      try await transaction.fixSnapshot()
+      try await transaction.takeSnapshot(for: .transaction)
       let tablets = try PairTable("s", at: core).tablets
       _ = try await core.run(change, timeout: "9s")
       return (transaction, tablets)
@@ -149,7 +149,7 @@ struct RetiredRelationTests {
         }
         await core.runtime.loops[0].sleep(nanoseconds: delay * 100_000)
         let transaction = core.gateway.beginTransaction(TransactionOptions(isolation: .repeatableRead))
-        try await transaction.fixSnapshot()
+        try await transaction.takeSnapshot(for: .transaction)
         var counts = [try? await Self.count("t", transaction)]
         try await truncation.value
         counts.append(try? await Self.count("t", transaction))
@@ -167,7 +167,7 @@ struct RetiredRelationTests {
       TableRead(
         table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
         pipeline: RowPipeline(filter: nil, output: .rows(projection: [], limit: nil)), isOrdered: false),
-      locking: nil, deadline: nil)
+      seeing: .snapshot, locking: nil, deadline: nil)
     var count = 0
     while let batch = try await rows.next() { count += batch.count }
     return count

@@ -169,7 +169,7 @@ struct SharedTabletTests {
   private static func count(_ name: String, _ core: NodeCore, _ transaction: any Transaction) async throws -> Int {
     let pairs = try PairTable(name, at: core)
     let rows = try await transaction.read(
-      pairs.tableRead(of: .ranges([pairs.table.wholeRange])), locking: nil, deadline: nil)
+      pairs.tableRead(of: .ranges([pairs.table.wholeRange])), seeing: .snapshot, locking: nil, deadline: nil)
     var count = 0
     while let batch = try await rows.next() { count += batch.count }
     return count
@@ -179,7 +179,7 @@ struct SharedTabletTests {
     _ key: Int64, into name: String, _ core: NodeCore, _ transaction: any Transaction
   ) async throws {
     let table = try PairTable(name, at: core).table
-    _ = try await transaction.mutateAlone(
+    _ = try await transaction.write(
       TableMutation(
         table: table.id, schemaVersion: table.version,
         mutation: .insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail), returning: nil), deadline: nil)

@@ -51,10 +51,10 @@ struct SnapshotTests {
         let isolation: Schema.IsolationLevel = round % 2 == 0 ? .readCommitted : .repeatableRead
         let transaction = core.gateway.beginTransaction(TransactionOptions(isolation: isolation))
         for _ in 0..<3 {
-          transaction.beginStatement()
+          transaction.beginStatement(reading: nil)
           let pairs = try PairTable("t", at: core)
           let batches = try await transaction.read(
-            pairs.tableRead(of: .ranges([pairs.table.wholeRange])), locking: nil, deadline: nil)
+            pairs.tableRead(of: .ranges([pairs.table.wholeRange])), seeing: .snapshot, locking: nil, deadline: nil)
           var count = 0
           while let rows = try await batches.next() { count += rows.count }
           #expect(count == 40)

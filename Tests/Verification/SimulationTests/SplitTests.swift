@@ -145,7 +145,7 @@ struct SplitTests {
     let rows = try cluster.run(on: 2) { core in
       let transaction = core.gateway.begin(TransactionOptions())
       let table = try PairTable("t", at: core).table
-      _ = try await transaction.mutateAlone(
+      _ = try await transaction.write(
         TableMutation(
           table: table.id, schemaVersion: table.version, mutation: .insert(rows: [[.int4(1_000)]], onConflict: .fail),
           returning: nil), deadline: nil)

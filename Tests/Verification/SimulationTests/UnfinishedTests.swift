@@ -58,7 +58,8 @@ struct UnfinishedTests {
       let transaction = core.gateway.beginTransaction(TransactionOptions())
       let pairs = try PairTable("t", at: core)
       let rows = try await transaction.read(
-        pairs.tableRead(of: pairs.selection(7)), locking: RowLocking(strength: .update, policy: .wait), deadline: nil)
+        pairs.tableRead(of: pairs.selection(7)), seeing: .snapshot,
+        locking: RowLocking(strength: .update, policy: .wait), deadline: nil)
       #expect(try await rows.next()?.count == 1)
       return transaction
     }

@@ -29,13 +29,13 @@ final class BatchSender: @unchecked Sendable {
     -> [Outcome]
   {
     services.counters.add(.batches)
-    let answer = services.plane.run(plan(for: table).read(batch, in: tablet), deadline: nil)
+    let answer = services.plane.ship(plan(for: table).read(batch, in: tablet), deadline: nil)
     return try outcomes(in: try await answer.awaitedRows, of: batch, table)
   }
 
   nonisolated(nonsending) func write(_ batch: LeaderBatch, _ table: KeyTable, waits: Bool) async throws -> [Outcome] {
     services.counters.add(.batches)
-    let result = try await services.plane.run(try request(for: batch, table, waits: waits), deadline: nil)
+    let result = try await services.plane.ship(try request(for: batch, table, waits: waits), deadline: nil)
     return try outcomes(in: result?.returned, of: batch, table)
   }
 
@@ -46,7 +46,7 @@ final class BatchSender: @unchecked Sendable {
     let transaction = services.plane.begin(caller.options)
     var turn: MessageOrder.Turn?
     do {
-      let result = try await transaction.run(try request(for: batch, table, waits: true), deadline: nil)
+      let result = try await transaction.ship(try request(for: batch, table, waits: true), deadline: nil)
       let outcome = try outcomes(in: result?.returned, of: batch, table)[0]
       turn = outcome.turn
       if outcome.replies.allSatisfy(\.isBlocked), outcome.messages.isEmpty {
@@ -70,7 +70,7 @@ final class BatchSender: @unchecked Sendable {
     let tablets = table.tablets.parts(of: table.relation.wholeRange).map(\.tablet)
     let rest: @Sendable () async throws -> [Outcome]
     if let first = tablets.first, Set(tablets.map(leader)).count == 1 {
-      let answer = services.plane.run(read(batch, table, spreadFrom: first), deadline: nil)
+      let answer = services.plane.ship(read(batch, table, spreadFrom: first), deadline: nil)
       rest = { [self] in try outcomes(in: try await answer.awaitedRows, of: batch, table) }
       guard case .waits = answer else { return try await rest() }
     } else {
@@ -86,14 +86,15 @@ final class BatchSender: @unchecked Sendable {
   private func readAtSnapshot(_ batch: LeaderBatch, _ table: KeyTable) async throws -> [Outcome] {
     let snapshot = services.plane.begin(TransactionOptions(isolation: .repeatableRead, isReadOnly: true))
     defer { loop.spawn { await snapshot.rollback() } }
-    let isRegional = try await snapshot.fixSnapshot { table.ranges(around: batch.jobs.joined().compactMap(\.firstKey)) }
+    let firstReads = { @Sendable in table.ranges(around: batch.jobs.joined().compactMap(\.firstKey)) }
+    let isRegional = try await snapshot.takeSnapshot(for: .transactionNear(firstReads)).isRegional
     // With such a snapshot, a request reads only one tablet.
     let tablets = services.plane.catalog.map
     let spread =
       isRegional
       ? try SpreadBatch(batch, in: table, tablets) { $0 } : try SpreadBatch(batch, in: table, tablets, by: leader)
     let tasks = spread.parts.map { part in
-      let answer = snapshot.run(read(part.batch, table, spreadFrom: part.tablet), deadline: nil)
+      let answer = snapshot.ship(read(part.batch, table, spreadFrom: part.tablet), deadline: nil)
       return Task(executorPreference: loop) { try await answer.awaitedRows }
     }
     var all: [[Outcome]] = []
@@ -118,10 +119,10 @@ final class BatchSender: @unchecked Sendable {
       var all: [[Outcome]] = []
       for part in spread.parts {
         services.counters.add(.batches)
-        transaction.beginStatement()
+        transaction.beginStatement(reading: nil)
         let write = try request(for: part.batch, table, waits: true, commitsLater: true)
         let soon = Deadline(nanoseconds: services.runtime.clock.monotonicNanoseconds() + Self.spreadNanoseconds)
-        let own = try outcomes(in: try await transaction.run(write, deadline: soon)?.returned, of: part.batch, table)
+        let own = try outcomes(in: try await transaction.ship(write, deadline: soon)?.returned, of: part.batch, table)
         // Keyspace events may have been turned on since the requests were admitted.
         if let turn = own.lazy.compactMap(\.turn).first { services.order.abandon(turn) }
         guard zip(own, part.batch.jobs).allSatisfy({ $0.replies.count == $1.count && $0.messages.isEmpty }) else {

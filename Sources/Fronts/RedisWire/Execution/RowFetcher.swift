@@ -47,13 +47,13 @@ final class RowFetcher {
     return mayLock
   }
 
-  /// - Parameter ranges: as for `Transaction.fixSnapshot`.
-  func begin(reading ranges: @Sendable () -> [KeyRange] = { [.everything] }) async throws {
-    if !locks { _ = try await layer.base.fixSnapshot(reading: ranges) }
+  /// - Parameter ranges: as for `SnapshotUse.transactionNear`.
+  func begin(reading ranges: @escaping @Sendable () -> [KeyRange] = { [.everything] }) async throws {
+    if !locks { try await layer.base.takeSnapshot(for: .transactionNear(ranges)) }
   }
 
   /// Nil for a transaction that locks.
-  func snapshotTime() async throws -> HybridTime? { locks ? nil : try await layer.base.exportSnapshot() }
+  func snapshotTime() async throws -> HybridTime? { locks ? nil : try await layer.base.takeSnapshot(for: .export).time }
 
   /// Keeps all others from writing to a database.
   /// - Returns: the table's new version.
@@ -76,7 +76,7 @@ final class RowFetcher {
     while !missing.isEmpty {
       for part in Self.parts(of: Array(missing.keys)) {
         let held = try await hold(part, of: missing, in: table)
-        layer.base.beginStatement()
+        layer.base.beginStatement(reading: nil)
         let locking = RowLocking(strength: .update, policy: .wait)
         for (key, row) in try await layer.lock(part, in: table.relation, locking, seeing: .newest) {
           missing[key] = nil
@@ -111,14 +111,14 @@ final class RowFetcher {
       let range = table.tablets.part(with: first)?.range ?? .everything
       let own = Array(rest.prefix(Lanes.keysMax).prefix(while: range.contains))
       rest = rest.dropFirst(own.count)
-      layer.base.beginStatement()
-      if try await layer.base.run(LeaderWrite(holding: own, in: table), deadline: nil) != nil {
+      layer.base.beginStatement(reading: nil)
+      if try await layer.base.ship(LeaderWrite(holding: own, in: table), deadline: nil) != nil {
         held += own
         continue
       }
       var batch = WriteBatch()
       batch.putIfAbsent(own.map { table.padded(Head.placeholder(for: keys[$0] ?? [])) }, into: table.relation)
-      layer.base.beginStatement()
+      layer.base.beginStatement(reading: nil)
       try await layer.write(batch)
     }
     return held
@@ -192,10 +192,10 @@ final class RowFetcher {
     var layer = layer
     if locks, !locks(in: table) {
       layer = snapshot ?? Self.begin(locks: false, caller, services)
-      if exchange(&snapshot, with: layer) == nil { try await layer.base.fixSnapshot() }
+      if exchange(&snapshot, with: layer) == nil { try await layer.base.takeSnapshot(for: .transaction) }
     }
-    layer.base.beginStatement()
-    return try await layer.base.read(layer.current(read), locking: nil, deadline: nil)
+    layer.base.beginStatement(reading: nil)
+    return try await layer.base.read(layer.current(read), seeing: .snapshot, locking: nil, deadline: nil)
   }
 
   // MARK: Writes
@@ -209,7 +209,7 @@ final class RowFetcher {
     for batch in buffer.takeBatches(bytesMax: 2 * FetchedRows.changedBytesMax) {
       // Reads stamp and remove heads that expire.
       if batch.mutations.contains(where: { lockable[$0.table] == false }) { continue }
-      layer.base.beginStatement()
+      layer.base.beginStatement(reading: nil)
       try await layer.write(batch)
     }
   }
@@ -235,14 +235,6 @@ extension LeaderWrite {
 }
 
 extension Transaction {
-  /// Asks no other region if the first reads lie in this one. A later read elsewhere may then fail with 40001.
-  /// - Returns: whether it is a snapshot of the region.
-  func fixSnapshot(reading ranges: @Sendable () -> [KeyRange]) async throws -> Bool {
-    let isRegional = try await takeRegionalSnapshot { .beginning(ranges()) }
-    try await fixSnapshot()
-    return isRegional
-  }
-
   /// A commit that has begun ignores a cancellation, which would leave its outcome unknown.
   func commitUnlessCancelled(on loop: any Loop) async throws {
     try Task.checkCancellation()

@@ -36,7 +36,7 @@ private struct TableCheck {
       let models = try await IndexModels(
         of: index, in: relation, partitions: table.partitions(in: index), keptBy: nil, seesAll: false
       ) { read throws(SQLError) in
-        let batches = try await transaction.read(read, locking: nil, deadline: deadline)
+        let batches = try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: deadline)
         var entries: [Row] = []
         while let more = try await batches.next() { entries += more }
         return entries
@@ -74,7 +74,7 @@ private struct TableCheck {
     _ relation: TableDescriptor, _ use: ([Row]) async throws(SQLError) -> Void
   ) async throws(SQLError) {
     let read = relation.read(Array(relation.columns.indices), of: .ranges([relation.wholeRange]), where: nil)
-    let batches = try await transaction.read(read, locking: nil, deadline: deadline)
+    let batches = try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: deadline)
     while let rows = try await batches.next() {
       for start in stride(from: 0, to: rows.count, by: Self.rowsPerTurn) {
         try await use(Array(rows[start..<min(start + Self.rowsPerTurn, rows.count)]))

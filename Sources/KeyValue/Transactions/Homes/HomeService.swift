@@ -108,8 +108,6 @@ final class HomeService: Sendable {
 }
 
 extension Gateway {
-  package func acceptStatements(runBy runner: @escaping HomeRunner) { homes.install(runner) }
-
   package func leads(_ tablet: TabletID) -> Bool { catalog.tablets[tablet].flatMap(likelyLeader) == router.node }
 
   package func likelyLeader(of tablet: TabletDescriptor) -> NodeID? {

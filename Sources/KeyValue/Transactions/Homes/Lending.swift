@@ -220,7 +220,7 @@ extension Gateway {
 }
 
 extension GatewayTransaction {
-  package func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome {
+  package func ship(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome {
     try await Lending(self, for: statement)?.run() ?? .missed
   }
 }

@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Operations
 import Runtime
 import Schema
 import Synchronization
@@ -9,15 +10,17 @@ import Values
 
 /// Locks that outlive the leaders of their tablets: they are in the logs, as those of a prepared transaction, until the gateway
 /// takes them back or is gone.
-extension GatewayTransaction {
-  package func keepLocks(deadline: Deadline?) async throws(SQLError) {
+extension GatewayTransaction: KeptLock {
+  func keepLocks(deadline: Deadline?) async throws(SQLError) {
     state.withLock { $0.keepsLocks = true }
     while try await latestTime(of: prepare(participants, anchor: .ofGateway, isBinding: false, deadline: deadline))
       == nil
     {}
   }
 
-  package var hasLostLocks: Bool { state.withLock { $0.hasLostLocks } }
+  package var isLost: Bool { state.withLock { $0.hasLostLocks } }
+
+  package func release() async { await rollback() }
 
   /// Asks until it knows whether the locks are still there.
   func reviseLocks() async {
@@ -35,6 +38,20 @@ extension GatewayTransaction {
 }
 
 extension Gateway {
+  package func keepLock(of read: TableRead, _ locking: RowLocking, options: TransactionOptions, deadline: Deadline?)
+    async throws(SQLError) -> any KeptLock
+  {
+    let transaction = beginTransaction(options)
+    transaction.beginStatement(reading: nil)
+    do throws(SQLError) {
+      _ = try await transaction.read(read, seeing: .snapshot, locking: locking, deadline: deadline)
+      return transaction
+    } catch {
+      await transaction.rollback()
+      throw error
+    }
+  }
+
   /// Whether a transaction that keeps locks still wants them. A node that is not heard has no say once its lease of the
   /// catalog is over: then it serves nobody.
   func status(ofKeeper id: TransactionID) async -> TransactionStatus? {

@@ -6,7 +6,9 @@ import Tablet
 import Values
 
 extension GatewayTransaction {
-  package func probe(_ reads: [TableRead], _ probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]] {
+  package func lock(_ reads: [TableRead], probing probe: KeyProbe, deadline: Deadline?) async throws(SQLError)
+    -> [[Row]]
+  {
     var asked: [(place: Int, relation: TableDescriptor, part: TabletStatement.Part)] = []
     for (place, read) in reads.enumerated() {
       let relation = try await newestTable(of: read, deadline: deadline)

@@ -7,7 +7,7 @@ import Tablet
 import Values
 
 extension GatewayTransaction {
-  package func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool {
+  func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool {
     try requireActive()
     try await gateway.awaitWritable(locks.referenced, for: self, deadline: deadline)
     try await gateway.awaitWritable(locks.held.table, for: self, deadline: deadline)

@@ -47,7 +47,9 @@ extension GatewayTransaction {
     }
   }
 
-  package var seesOwnCatalog: Bool {
+  package func hasOwnCatalog(by cause: CatalogDifference) -> Bool { cause == .changes ? changesSchema : seesOwnCatalog }
+
+  var seesOwnCatalog: Bool {
     if followsNewestCatalog, !changesSchema { return false }
     let newest = gateway.catalog
     return state.withLock { $0.schema.isChanged || catalogTime($0, newest) != nil } || !newerIndexes(in: newest).isEmpty
@@ -80,17 +82,29 @@ extension GatewayTransaction {
     return (options.readTime ?? (isFixed ? state.snapshot.time : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }
   }
 
-  package var changesSchema: Bool { state.withLock { $0.schema.isChanged } }
+  var changesSchema: Bool { state.withLock { $0.schema.isChanged } }
 
   package var hasSnapshot: Bool {
     options.isolation > .readCommitted && state.withLock { $0.snapshot.time != nil }
   }
 
-  package func mayMissRows(of table: TableID) -> Bool {
+  @discardableResult
+  package func confirm(_ assumption: TransactionAssumption, deadline: Deadline?) async throws(SQLError) -> Bool {
+    switch assumption {
+    case .locks:
+      let tablets = participants
+      if tablets.count > 1 { try await confirm(tablets) }
+      return true
+    case .snapshot(let table, asksTablets: true): return try await confirmSnapshot(of: table, deadline: deadline)
+    case .snapshot(let table, asksTablets: false): return !mayMissRows(of: table)
+    }
+  }
+
+  private func mayMissRows(of table: TableID) -> Bool {
     hasSnapshot && !state.withLock { $0.schema.snapshotHasAllRows(of: table) }
   }
 
-  package func confirmSnapshot(of id: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
+  private func confirmSnapshot(of id: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
     let newest = gateway.catalog
     // Only the transaction itself has written to a table that it has made or emptied.
     guard mayMissRows(of: id), let table = newest.tables[id], catalog.tables[id]?.storage == table.storage else {
@@ -110,14 +124,12 @@ extension GatewayTransaction {
     return true
   }
 
-  package func readCurrent(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
+  /// - Returns: nil where a new statement's snapshot has all rows that are committed now.
+  func beginCurrentRead(_ read: TableRead) async throws(SQLError) -> HybridTime? {
     // The snapshot of the statement before may miss the last rows that others wrote.
-    beginStatement()
-    var time: HybridTime?
-    if mayMissRows(of: read.table) {
-      time = try await gateway.snapshotTime(of: [read.selection.hull].compactMap { $0 })
-    }
-    return try await self.read(read, locking: nil, at: time, deadline: deadline)
+    beginStatement(reading: nil)
+    guard mayMissRows(of: read.table) else { return nil }
+    return try await gateway.snapshotTime(of: [read.selection.hull].compactMap { $0 })
   }
 
   /// - Throws: 40001 where a change was bound to a table of the snapshot whose columns have other types now.
@@ -253,7 +265,7 @@ extension GatewayTransaction {
     }
   }
 
-  package func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+  package func ingest(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     try requireActive()
     // At a higher level it would not see the rows itself.
     guard options.isolation == .readCommitted, gateway.catalog.isPrivate(mutation.table, to: id),
@@ -274,7 +286,7 @@ extension GatewayTransaction {
 
   // MARK: Waiting for others' changes
 
-  package func willLock(_ table: TableDescriptor, deadline: Deadline?) async throws(SQLError) {
+  func willLock(_ table: TableDescriptor, deadline: Deadline?) async throws(SQLError) {
     try await gateway.awaitWritable(table.id, for: self, deadline: deadline)
     _ = try self.table(table.id, version: table.version)
     state.withLock { $0.relations.note(using: table.id, writes: false, by: $0.statements.last + 1) }

@@ -10,43 +10,55 @@ extension GatewayTransaction {
   /// When the last read was as of, for checkers.
   package var snapshotTime: HybridTime? { state.withLock { $0.lastRead } }
 
-  package func beginStatement() { beginStatement(in: nil) }
-
-  package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement(in: scope) }
-
-  private func beginStatement(in scope: (@Sendable () -> [KeyRange])?) {
+  package func beginStatement(reading scope: (@Sendable () -> [KeyRange])?) {
     guard options.isolation == .readCommitted else { return }
     state.withLock { $0.snapshot = SnapshotState(statementScope: scope) }
   }
 
-  package func suspendStatement() -> @Sendable () -> Void {
+  package func suspendStatement(holdingHistory: Bool) -> @Sendable () -> Void {
     guard options.isolation == .readCommitted else { return {} }
     let saved = state.withLock { $0.snapshot }
-    return { self.state.withLock { $0.snapshot = saved } }
+    guard holdingHistory, !hasFixedSnapshot, let time = saved.time else {
+      return { self.state.withLock { $0.snapshot = saved } }
+    }
+    let hold = gateway.history.register(HistoryRegistry.Scan(time: time, processID: options.processID, transaction: id))
+    return { withExtendedLifetime(hold) { self.state.withLock { $0.snapshot = saved } } }
   }
 
-  package func holdSnapshot() -> (any AnyObject & Sendable)? {
-    guard !hasFixedSnapshot, let time = state.withLock({ $0.snapshot.time }) else { return nil }
-    return gateway.history.register(HistoryRegistry.Scan(time: time, processID: options.processID, transaction: id))
+  @discardableResult
+  package func takeSnapshot(for use: SnapshotUse) async throws(SQLError) -> TakenSnapshot {
+    switch use {
+    case .statement: return TakenSnapshot(at: try await snapshot().time)
+    case .export: return TakenSnapshot(at: try await exportSnapshot())
+    case .newestRows(let keys): return TakenSnapshot(at: try await gateway.snapshotTime(of: keys))
+    case .region(let reach): return try await takeRegionalSnapshot(reach) ?? TakenSnapshot()
+    case .transactionNear(let keys):
+      if let taken = try await takeRegionalSnapshot({ .beginning(keys()) }) { return taken }
+      fallthrough
+    case .transaction:
+      guard options.isolation > .readCommitted, Rule.firstQueryFixesSnapshot.holds else { return TakenSnapshot() }
+      // A read-only transaction may be a dump, which goes on to export its snapshot.
+      let leavesOut = !options.isReadOnly && state.withLock { !$0.schema.isChanged }
+      return TakenSnapshot(at: try await snapshot(leavingOutLostRegions: leavesOut).time)
+    }
   }
 
-  package func takeSnapshot() async throws(SQLError) { _ = try await snapshot() }
-
-  package func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> Bool {
+  /// - Returns: nil where it has a snapshot already, or the keys do not lie in this region.
+  private func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> TakenSnapshot? {
     guard options.readTime == nil, !isHomeRegionOnly,
       state.withLock({ $0.snapshot.time == nil && !$0.schema.isChanged }),
       let (reach, scope) = gateway.regionalSnapshots.scope(for: reach, of: self)
-    else { return false }
+    else { return nil }
     // Relations are looked up as of this time, so it must not be before the changes that this node's catalog has.
     let time = max(try await gateway.snapshotTime(of: scope), gateway.clock.now())
     return state.withLock { state in
-      guard state.snapshot.time == nil else { return false }
+      guard state.snapshot.time == nil else { return nil }
       if case .beginning(let keys) = reach {
         state.snapshot.take(time, of: scope, proof: SnapshotProof(after: keys))
       } else {
         state.snapshot.take(time, of: nil)
       }
-      return true
+      return TakenSnapshot(at: time, isRegional: true)
     }
   }
 
@@ -56,7 +68,7 @@ extension GatewayTransaction {
     return !KeySelection.ranges(catalog.ranges(of: relation, in: tablet)).isWithin(scope)
   }
 
-  package func exportSnapshot() async throws(SQLError) -> HybridTime {
+  private func exportSnapshot() async throws(SQLError) -> HybridTime {
     let (time, scope) = try await snapshot()
     if let scope, let proof = state.withLock({ $0.snapshot.proof }) {
       let catalog = gateway.catalog
@@ -124,12 +136,6 @@ extension GatewayTransaction {
       state.schema.noteSnapshot(after: fenced)
       return (time, scope)
     }
-  }
-
-  package func fixSnapshot() async throws(SQLError) {
-    guard options.isolation > .readCommitted, Rule.firstQueryFixesSnapshot.holds else { return }
-    // A read-only transaction may be a dump, which goes on to export its snapshot.
-    _ = try await snapshot(leavingOutLostRegions: !options.isReadOnly && state.withLock { !$0.schema.isChanged })
   }
 
   func hasRead(at time: HybridTime) { state.withLock { $0.lastRead = time } }

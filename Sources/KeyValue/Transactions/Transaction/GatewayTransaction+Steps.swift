@@ -103,11 +103,6 @@ extension GatewayTransaction {
     await sendEverywhere(.rollBack(to: statement, through: through), to: tablets)
   }
 
-  package func confirmLocks() async throws(SQLError) {
-    let tablets = participants
-    if tablets.count > 1 { try await confirm(tablets) }
-  }
-
   /// - Throws: 40001 where one of these tablets does not have the transaction any more.
   func confirm(_ tablets: [Participant]) async throws(SQLError) {
     // Takes back no statement.

@@ -8,12 +8,7 @@ import Values
 
 /// A statement whose keys all lie in one tablet is one request to its leader.
 extension GatewayTransaction {
-  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
-    if let result = call(write) { return result }
-    return try await request(write, deadline: deadline)
-  }
-
-  private func request(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+  func request(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     let catalog = gateway.catalog
     guard let route = route(of: write, in: catalog), let tablet = catalog.tablets[route.tablet]
     else { return nil }
@@ -26,15 +21,6 @@ extension GatewayTransaction {
     noteReads(of: route, in: catalog)
     return try await TabletStatement.run(
       route, in: tablet, of: self, searches: route.searches, at: readTime, deadline: deadline)
-  }
-
-  private func call(_ write: LeaderWrite) -> MutationResult? {
-    guard write.program == nil else { return nil }
-    return switch write.step {
-    case .change(let mutation): LeaderCall.write(mutation, keysFrom: write.keySource, in: self)
-    case .lock(let read, let locking): LeaderCall.lock(read, locking, keysFrom: write.keySource, in: self)
-    case .hold: nil
-    }
   }
 
   /// Nil where the statement has to wait for a change of a table, or to fail because of one.

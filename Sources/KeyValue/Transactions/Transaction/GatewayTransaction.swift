@@ -87,16 +87,8 @@ package final class GatewayTransaction: Transaction {
 
   // MARK: Reads
 
-  package func read(
-    _ read: TableRead, locking: RowLocking?, deadline: Deadline?
-  ) async throws(SQLError) -> any RowBatches {
-    if let locking, let locked = LeaderCall.lock(read, locking, in: self) { return ListedBatches(locked.returned) }
-    if locking == nil, let rows = LocalRead.rows(of: read, in: self) { return ListedBatches(rows) }
-    return try await self.read(read, locking: locking, at: nil, deadline: deadline)
-  }
-
   /// - Parameter time: for a read without locks, in the place of the snapshot's.
-  func read(
+  func request(
     _ read: TableRead, locking: RowLocking?, at time: HybridTime?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
     try requireActive()
@@ -134,22 +126,7 @@ package final class GatewayTransaction: Transaction {
     state.withLock { $0.participants.epoch(in: tablet) }.map { TransactionReference(id: id, epoch: $0) }
   }
 
-  package func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow] {
-    if let rows = LeaderCall.lock(lock, in: self) { return rows }
-    return try await lock.rows(
-      in: lock.isNewest
-        ? requestNewest(lock.read, lock.locking, deadline: deadline)
-        : read(lock.read, locking: lock.locking, at: nil, deadline: deadline))
-  }
-
-  package func readNewest(
-    _ read: TableRead, locking: RowLocking, deadline: Deadline?
-  ) async throws(SQLError) -> any RowBatches {
-    if let locked = LeaderCall.lock(read, locking, isNewest: true, in: self) { return ListedBatches(locked.returned) }
-    return try await requestNewest(read, locking, deadline: deadline)
-  }
-
-  private func requestNewest(_ read: TableRead, _ locking: RowLocking, deadline: Deadline?) async throws(SQLError)
+  func requestNewest(_ read: TableRead, _ locking: RowLocking, deadline: Deadline?) async throws(SQLError)
     -> any RowBatches
   {
     let table = try await newestTable(of: read, deadline: deadline)
@@ -157,7 +134,7 @@ package final class GatewayTransaction: Transaction {
     return try await lock(read, locking, table, shares, isNewest: true, deadline: deadline)
   }
 
-  package func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError)
+  func requestNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError)
     -> any RowBatches
   {
     let table = try await newestTable(of: read, deadline: deadline)
@@ -169,10 +146,6 @@ package final class GatewayTransaction: Transaction {
     return TableReader(
       gateway: gateway, table: table, read: read, shares: shares, deadline: deadline, transaction: self, time: time,
       isNewest: true)
-  }
-
-  package func newestTime(of keys: [KeyRange]) async throws(SQLError) -> HybridTime {
-    try await gateway.snapshotTime(of: keys)
   }
 
   func newestTable(of read: TableRead, deadline: Deadline?) async throws(SQLError) -> TableDescriptor {
@@ -217,28 +190,8 @@ package final class GatewayTransaction: Transaction {
     state.withLock { $0.statements.isUndone(mark.sequence) }
   }
 
-  package func mutateAlone(
-    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    if let result = LeaderCall.write(mutation, in: self) { return result }
-    return try await request(mutation, early: early, deadline: deadline)
-  }
-
-  package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
-    var left = mutations.dropFirst(LeaderCall.write(startOf: mutations[...], in: self))
-    while !left.isEmpty {
-      if left.count > 1, case let batch = try BatchWrite(startOf: left, in: self), batch.count > 1 {
-        try await batch.run(deadline: deadline)
-        left.removeFirst(batch.count)
-      } else {
-        _ = try await request(left.removeFirst(), early: nil, deadline: deadline)
-      }
-      left.removeFirst(LeaderCall.write(startOf: left, in: self))
-    }
-  }
-
   /// Sends each tablet its share of a mutation.
-  private func request(_ given: TableMutation, early: EarlyChanges?, deadline: Deadline?) async throws(SQLError)
+  func request(_ given: TableMutation, early: EarlyChanges?, deadline: Deadline?) async throws(SQLError)
     -> MutationResult
   {
     try requireActive()
@@ -253,7 +206,7 @@ package final class GatewayTransaction: Transaction {
       var result = MutationResult.none
       for start in stride(from: 0, to: rows.count, by: Self.insertedRowsMax) {
         let part = mutation.part(Array(start..<min(start + Self.insertedRowsMax, rows.count)))
-        result.add(try await mutateAlone(part, deadline: deadline))
+        result.add(try await write(part, deadline: deadline))
       }
       return result
     case .insert(let rows, _):

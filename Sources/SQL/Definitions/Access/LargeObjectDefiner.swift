@@ -19,7 +19,7 @@ struct LargeObjectDefiner {
     guard let data = try definer.session.transaction(isOneStep: false) else {
       preconditionFailure("a statement of several steps has no transaction")
     }
-    try await data.fixSnapshot()
+    try await data.takeSnapshot(for: .transaction)
     return LargeObjectStore(data, deadline: definer.executor.deadline)
   }
 
@@ -124,7 +124,7 @@ struct LargeObjectDefiner {
     let deadline = definer.executor.deadline
     let rows =
       if let transaction {
-        try await transaction.readCurrent(read, deadline: deadline)
+        try await transaction.read(read, seeing: .current, locking: nil, deadline: deadline)
       } else {
         try await definer.dataPlane.cluster.read(read, deadline: deadline)
       }

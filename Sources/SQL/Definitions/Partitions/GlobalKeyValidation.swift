@@ -34,9 +34,11 @@ struct GlobalKeyValidation {
   private func entries(of read: TableRead, in transaction: any Transaction) async throws(SQLError) -> [Row] {
     // An open writer may have probed while entries were missing. A transaction that changes the table keeps all writers out.
     if changes.transaction == nil {
-      return try await transaction.probe([read], .waiting, deadline: changes.deadline)[0]
+      return try await transaction.lock([read], probing: .waiting, deadline: changes.deadline)[0]
     }
-    if transaction.hasSnapshot { return try await transaction.readCurrent(read, deadline: changes.deadline).all() }
-    return try await transaction.read(read, locking: nil, deadline: changes.deadline).all()
+    if transaction.hasSnapshot {
+      return try await transaction.read(read, seeing: .current, locking: nil, deadline: changes.deadline).all()
+    }
+    return try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: changes.deadline).all()
   }
 }

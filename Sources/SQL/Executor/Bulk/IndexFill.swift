@@ -66,10 +66,12 @@ package struct IndexFill: Sendable {
 
   /// A build beside writers has written them before. Any other has the index to itself, and learns them now.
   private func models(partition: Int16?) async throws(SQLError) -> IndexModels {
-    guard transaction.changesSchema else {
+    guard transaction.hasOwnCatalog(by: .changes) else {
       return try await IndexModels(
         of: index, in: writer.codec.table, partitions: table.partitions(in: index), keptBy: nil, seesAll: false
-      ) { read throws(SQLError) in try await transaction.read(read, locking: nil, deadline: deadline).all() }
+      ) { read throws(SQLError) in
+        try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: deadline).all()
+      }
     }
     return try await IndexTraining(index, of: table, in: transaction, limits: limits, deadline: deadline)
       .run(partition: partition) { entries throws(SQLError) in for entry in entries { try writer.add(entry) } }

@@ -56,6 +56,6 @@ package struct IndexTraining: Sendable {
   }
 
   private func rows(of read: TableRead) async throws(SQLError) -> [Row] {
-    try await transaction.read(read, locking: nil, deadline: deadline).all()
+    try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: deadline).all()
   }
 }

@@ -201,7 +201,7 @@ package final class TableLoad: Sendable {
 
   /// Reads the loaded rows for their entries.
   private func fill(_ index: IndexDescriptor) async throws(SQLError) {
-    transaction.beginStatement()
+    transaction.beginStatement(reading: nil)
     let fill = try IndexFill(
       index.relation, of: table.id, in: transaction, by: ingester, limits: executor.limits, loop: permission.loop,
       deadline: executor.deadline)
@@ -211,10 +211,12 @@ package final class TableLoad: Sendable {
   private func check(_ references: LoadedReferences) async throws(SQLError) -> LoadFailure? {
     let referenced = references.key.referencedTable
     return try await references.firstViolation(in: transaction) { read throws(SQLError) in
-      transaction.beginStatement()
+      transaction.beginStatement(reading: nil)
       return isLocked(referenced)
-        ? try await transaction.read(read, locking: nil, deadline: executor.deadline).all()
-        : try await transaction.readNewest(read, locking: ReferencedKeys.locking, deadline: executor.deadline).all()
+        ? try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: executor.deadline).all()
+        : try await transaction.read(
+          read, seeing: .newest(), locking: ReferencedKeys.locking, deadline: executor.deadline
+        ).all()
     } lockTable: { () throws(SQLError) in
       if !isLocked(referenced) { try await lock(try current(referenced)) }
     }

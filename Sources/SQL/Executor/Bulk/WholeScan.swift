@@ -63,7 +63,9 @@ package struct WholeScan {
   private mutating func nextBlock() async throws(SQLError) -> RowBlock? {
     while true {
       do throws(SQLError) {
-        if blocks == nil { blocks = try await transaction.read(read, locking: nil, deadline: deadline) }
+        if blocks == nil {
+          blocks = try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: deadline)
+        }
         return try await blocks?.nextBlock()
       } catch  where error.state == .serializationFailure && transaction.hasSnapshot {
         guard let newer = transaction.catalog.tables[table.id], newer.version != table.version,

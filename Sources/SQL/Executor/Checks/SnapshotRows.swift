@@ -18,7 +18,7 @@ package struct SnapshotRows {
   ) async throws(SQLError) -> Value {
     let transaction = dataPlane.begin(TransactionOptions(isolation: .repeatableRead, isReadOnly: true))
     do throws(SQLError) {
-      try await transaction.takeSnapshot()
+      try await transaction.takeSnapshot(for: .statement)
       let value = try await body(SnapshotRows(transaction: transaction, deadline: deadline))
       await transaction.rollback()
       return value
@@ -44,7 +44,7 @@ package struct SnapshotRows {
   }
 
   func rows(of read: TableRead) async throws(SQLError) -> [Row] {
-    try await transaction.read(read, locking: nil, deadline: deadline).all()
+    try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: deadline).all()
   }
 
   /// - Returns: error 23503 for each row whose referenced key is missing.

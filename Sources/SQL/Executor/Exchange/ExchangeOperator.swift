@@ -138,7 +138,7 @@ final class ExchangeOperator: Operator {
       for (place, part) in parts.enumerated() {
         request.hashes = part.hashes
         group.addTask { [request, transaction, plan, deadline = executor.deadline] in
-          (place, await transaction.run(request, reading: plan.relations, atLeaderOf: part.tablet, deadline: deadline))
+          (place, await transaction.ship(request, reading: plan.relations, atLeaderOf: part.tablet, deadline: deadline))
         }
       }
       var answers: [Int: PartAnswer] = [:]

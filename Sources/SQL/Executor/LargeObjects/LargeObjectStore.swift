@@ -52,7 +52,7 @@ package struct LargeObjectStore {
   private func rows(_ selection: KeySelection, of table: TableDescriptor) async throws(SQLError) -> [Row] {
     var read = Self.read(selection, of: table)
     read.ownWritesThrough = mark
-    return try await data.read(read, locking: nil, deadline: deadline).all()
+    return try await data.read(read, seeing: .snapshot, locking: nil, deadline: deadline).all()
   }
 
   // MARK: Objects
@@ -78,12 +78,12 @@ package struct LargeObjectStore {
 
   package func lockIfPresent(_ id: UInt32) async throws(SQLError) -> LargeObject? {
     guard let objects = try LargeObjectTable.objects.stored(in: data.catalog) else { return nil }
-    data.beginStatement()
+    data.beginStatement(reading: nil)
     let key = try objects.documentKey(keyValues: [.oid(id)])
     let locked = try await keys.lock(
       [key], in: objects, RowLocking(strength: .update, policy: .wait), seeing: .snapshot)
     // Later reads see the chunks of the writer that it has waited for.
-    data.beginStatement()
+    data.beginStatement(reading: nil)
     guard let row = locked[key] else { return nil }
     return try LargeObject(row)
   }
@@ -101,8 +101,8 @@ package struct LargeObjectStore {
         table: objects.id, schemaVersion: objects.version,
         mutation: .insert(rows: [object.row], onConflict: .doNothing),
         returning: nil)
-      data.beginStatement()
-      if try await data.mutateAlone(insert, deadline: deadline).affectedCount == 1 { return object }
+      data.beginStatement(reading: nil)
+      if try await data.write(insert, deadline: deadline).affectedCount == 1 { return object }
       guard id == 0 else {
         throw SQLError(
           .uniqueViolation, "duplicate key value violates unique constraint \"pg_largeobject_metadata_oid_index\"",
@@ -267,6 +267,6 @@ package struct LargeObjectStore {
     let range = try chunkKeys(of: object, from: number, before: .max)
     let removal = TableMutation(
       table: chunks.id, schemaVersion: chunks.version, mutation: .delete(.ranges([range]), filter: nil), returning: nil)
-    _ = try await data.mutateAlone(removal, deadline: deadline)
+    _ = try await data.write(removal, deadline: deadline)
   }
 }

@@ -58,7 +58,7 @@ struct CompiledLock: Sendable {
     let wanted = demand.bound ?? (mayStopEarly ? 1 : .max)
     if let locked = scan {
       // The locks must find the rows that the entries of the index lead to.
-      if search?.index != nil { try await transaction.takeSnapshot() }
+      if search?.index != nil { try await transaction.takeSnapshot(for: .statement) }
       let reader = executor.counting(locked.node)
       if mayStopEarly {
         guard let locker = try await TableLocker(locked, reader) else { return ListedRows([]) }
@@ -75,7 +75,7 @@ struct CompiledLock: Sendable {
           rows, RowSorter(keys: locked.sort, types: locked.scan.output.expressions.map(\.type)), Run(executor))
       }
     }
-    try await transaction.takeSnapshot()
+    try await transaction.takeSnapshot(for: .statement)
     let locker = JoinLocker(self, mayStopEarly: mayStopEarly || link != nil && executor.calls == nil, executor)
     let locks = OrderedLocks(locker, batching(executor), wanted: wanted, for: link)
     link?.locks = locks

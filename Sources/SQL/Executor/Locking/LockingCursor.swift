@@ -88,7 +88,7 @@ extension Executor {
   fileprivate func willLock(_ table: TableDescriptor) async throws(SQLError) {
     var current = table
     current.version = version(of: table.id, planned: table.version)
-    try await transaction?.willLock(current, deadline: deadline)
+    try await transaction?.lock(.table(current), deadline: deadline)
   }
 }
 

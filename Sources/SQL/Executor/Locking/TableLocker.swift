@@ -27,7 +27,7 @@ final class TableLocker: RowLocker {
     let filter = locked.scan.filter?.foldConstants(executor.evaluation)
     if filter?.isNeverTrue == true { return nil }
     // A lock must find the rows that the search has found, to notice one that was replaced since.
-    if locking.policy != .skipLocked { try await executor.transaction?.takeSnapshot() }
+    if locking.policy != .skipLocked { try await executor.transaction?.takeSnapshot(for: .statement) }
     let output =
       locked.scan.output.expressions.map { $0.foldConstants(executor.evaluation) }
       + table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
@@ -66,9 +66,9 @@ final class TableLocker: RowLocker {
   /// In READ COMMITTED the rows may be newer than the snapshot that found them. `SKIP LOCKED` looks for them anew, so that a queue's
   /// workers pass the jobs that others have taken since.
   private func lockNewest(_ keys: [[UInt8]], limit: Int, mayWait: Bool) async throws(SQLError) -> any RowBatches {
-    let resume = locking.policy == .skipLocked ? executor.transaction?.suspendStatement() : nil
+    let resume = locking.policy == .skipLocked ? executor.transaction?.suspendStatement(holdingHistory: false) : nil
     defer { resume?() }
-    if resume != nil { executor.transaction?.beginStatement() }
+    if resume != nil { executor.transaction?.beginStatement(reading: nil) }
     var locking = locking
     if !mayWait { locking.policy = .noWait }
     let isChosen =

@@ -101,7 +101,7 @@ final class IndexFetch {
       table: table.id, schemaVersion: table.version, selection: .points(keys.sorted(by: KeyRange.isLess)),
       pipeline: pipeline, isOrdered: false)
     (read.meter, read.ownWritesThrough) = (meter, ownWritesThrough)
-    let rows = try await transaction.read(read, locking: locking, deadline: deadline).all()
+    let rows = try await transaction.read(read, seeing: .snapshot, locking: locking, deadline: deadline).all()
     guard let visibleCount else { return rows }
     var byKey: [[UInt8]: Row] = [:]
     byKey.reserveCapacity(rows.count)
@@ -161,10 +161,10 @@ extension Executor {
       self.transaction
       ?? dataPlane.begin(TransactionOptions(isolation: .repeatableRead, isReadOnly: true))
     let isOwner = self.transaction == nil
-    if isOwner { transaction.beginStatement() }
+    if isOwner { transaction.beginStatement(reading: nil) }
     var (keys, entries): ([[UInt8]], (any RowBatches)?) = ([], nil)
     var proof = locking == nil ? TermProof(path) : nil
-    if proof?.holds(evaluation) == true { try await transaction.takeSnapshot() } else { proof = nil }
+    if proof?.holds(evaluation) == true { try await transaction.takeSnapshot(for: .statement) } else { proof = nil }
     if let selection {
       // Where every entry's row passes, no more entries are wanted than rows.
       var limit: Int?
@@ -174,7 +174,7 @@ extension Executor {
       }
       var read = entryRead(path, selection, limit: limit, direction: direction)
       read.expectedRows = expected
-      let batches = try await transaction.read(read, locking: nil, deadline: deadline)
+      let batches = try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: deadline)
       if let found = batches.readyRows {
         keys = try path.table.documentKeys(found)
       } else {
@@ -234,7 +234,7 @@ extension Executor {
     keys: [[UInt8]], isExact: Bool
   )? {
     // A concurrent update may take a row from one branch to another.
-    if !path.isOneRead { try await transaction?.takeSnapshot() }
+    if !path.isOneRead { try await transaction?.takeSnapshot(for: .statement) }
     let memory = MemoryShare(of: limits.memory)
     var (keys, size): ([[UInt8]], Int) = ([], 0)
     var isExact = true

@@ -36,7 +36,7 @@ extension NearLookup {
       (try? executor.requireReadable(key.index)) != nil
     else { return false }
     if executor.mayHaveValueTwice(in: key.relation.id) { return false }
-    try await transaction.takeSnapshot()
+    try await transaction.takeSnapshot(for: .statement)
     guard case .rows(let condition) = visibility else {
       return try await read([], of: key.relation, at: keys, executor).count == valueCount
     }

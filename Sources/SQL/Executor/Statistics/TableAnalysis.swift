@@ -116,7 +116,7 @@ package struct TableAnalysis: Sendable {
       pipeline: RowPipeline(filter: nil, output: .sample(projection: projection, size: size)), isOrdered: false)
     let rows =
       if let transaction {
-        try await transaction.readCurrent(read, deadline: deadline)
+        try await transaction.read(read, seeing: .current, locking: nil, deadline: deadline)
       } else {
         try await dataPlane.read(read, deadline: deadline)
       }

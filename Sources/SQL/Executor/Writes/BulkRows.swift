@@ -24,11 +24,11 @@ package struct BulkRows: Sendable {
       table: table.id, schemaVersion: table.version,
       mutation: .insert(rows: rows, onConflict: skipsPresent ? .doNothing : .fail), returning: nil)
     if table.hasStableChecks { mutation.session = session }
-    if isFinal, let loaded = try await keyValues.base.load(mutation, deadline: keyValues.deadline) {
+    if isFinal, let loaded = try await keyValues.base.ingest(mutation, deadline: keyValues.deadline) {
       return loaded.affectedCount
     }
     mutation.wantsChanges = !table.indexes.isEmpty
-    let result = try await keyValues.base.mutateAlone(mutation, deadline: keyValues.deadline)
+    let result = try await keyValues.base.write(mutation, deadline: keyValues.deadline)
     if mutation.wantsChanges { try await RowStore(table, keyValues).write(result.changes, .indexes) }
     return result.affectedCount
   }

@@ -265,7 +265,7 @@ final class ChangeOperator: WriteOperator {
       operations = try self.operations()
     }
     // The lock must find the rows that the search has found, to notice one that has moved since.
-    try await executor.transaction?.takeSnapshot()
+    try await executor.transaction?.takeSnapshot(for: .statement)
     let table = plan.table
     let writer = try RowWriter(operations, of: table, output: output, holdsClaims: true, executor)
     writer.isOfMerge = plan.command == .merge

@@ -11,11 +11,11 @@ extension KeyValueTransaction {
     guard let relation = catalog.tables[maker.index.relation] else { throw .indexDropped(maker.index.name) }
     return try await IndexModels(
       of: maker.index, in: relation, partitions: Set(rows.map(maker.table.partition)).sorted(),
-      keptBy: base.changesSchema ? nil : catalog, seesAll: true
+      keptBy: base.hasOwnCatalog(by: .changes) ? nil : catalog, seesAll: true
     ) { given throws(SQLError) in
       var read = current(given)
       read.isOrdered = false
-      return try await base.readNewest(read, locking: Exclusion.locking, deadline: deadline).all()
+      return try await base.read(read, seeing: .newest(), locking: Exclusion.locking, deadline: deadline).all()
     }
   }
 }

@@ -73,7 +73,7 @@ final class RowOperation {
     events.hasBegun = true
     for trigger in steps.triggers where trigger.timing == .before && !trigger.isForEachRow {
       // The trigger may wait for a transaction whose rows the statement must not see.
-      try await executor.inTransaction().transaction?.takeSnapshot()
+      try await executor.inTransaction().transaction?.takeSnapshot(for: .statement)
       let event = event(trigger, kind, RowChange(old: nil, new: nil))
       if try await statement.session.holds(event) { _ = try await statement.session.fire(event) }
     }

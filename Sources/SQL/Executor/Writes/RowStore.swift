@@ -187,7 +187,7 @@ struct RowStore: Sendable {
   }
 
   private func lock(_ rows: [Row], for exclusion: Exclusion) async throws(SQLError) {
-    try await keyValues.base.mutateAlone(inOrder: try exclusion.locks(for: rows), deadline: keyValues.deadline)
+    try await keyValues.base.write(inOrder: try exclusion.locks(for: rows), deadline: keyValues.deadline)
   }
 
   private func check(_ rows: [Row], by exclusion: Exclusion) async throws(SQLError) {
@@ -195,8 +195,8 @@ struct RowStore: Sendable {
   }
 
   private func newestRows(_ read: TableRead) async throws(SQLError) -> [Row] {
-    try await keyValues.base.readNewest(
-      keyValues.current(read), locking: Exclusion.locking, deadline: keyValues.deadline
+    try await keyValues.base.read(
+      keyValues.current(read), seeing: .newest(), locking: Exclusion.locking, deadline: keyValues.deadline
     ).all()
   }
 

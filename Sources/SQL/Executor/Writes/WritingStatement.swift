@@ -124,7 +124,7 @@ package final class WritingStatement: @unchecked Sendable {
       let table = plan.changes[place]
       if let part, !part.continuesBody { parts.append((table, try WrittenRows(part, named: table.name, executor))) }
     }
-    if compiled.needsSnapshot { try await executor.transaction?.takeSnapshot() }
+    if compiled.needsSnapshot { try await executor.transaction?.takeSnapshot(for: .statement) }
     for (place, part) in compiled.parts.enumerated() where part == nil {
       try await executor.complete(plan.changes[place])
     }

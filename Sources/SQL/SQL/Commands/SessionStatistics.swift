@@ -19,7 +19,7 @@ enum SessionStatistics {
     let analysis = analysis(session, deadline: session.statementDeadline())
     for table in tables where table.isTable {
       guard let transaction = session.transaction, let data = transaction.data,
-        data.changesSchema || data.hasWritten(to: table.id, since: SavepointMark(sequence: 0))
+        data.hasOwnCatalog(by: .changes) || data.hasWritten(to: table.id, since: SavepointMark(sequence: 0))
           || transaction.rowsChanged[table.id] != nil
       else {
         try await session.queryLoop.compute { () throws(SQLError) in try await analysis.run(table.id) }

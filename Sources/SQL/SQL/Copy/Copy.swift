@@ -64,7 +64,7 @@ extension SQLSession {
     // Slots may hold the arguments of functions that the session runs.
     executor.transaction = try dataTransaction(
       for: slots.isEmpty ? planned.rowAccess : .several, writes: false, query: plan)
-    executor.transaction?.beginStatement()
+    executor.transaction?.beginStatement(reading: nil)
     let cursor = QueryDriver(planned, executor, on: queryLoop).rows
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)
     var header: [UInt8] = []
@@ -165,7 +165,7 @@ extension SQLSession {
     try authorize(copying: copy, into: relation)
     var executor = execution.executor
     let data = try beginData()
-    data.beginStatement()
+    data.beginStatement(reading: nil)
     executor.transaction = data
     executor.loadPermission = loadPermission
     // Before the table is looked at: the end of another load gives it a new version.
@@ -174,7 +174,7 @@ extension SQLSession {
         object.partition?.table ?? object.id, deadline: executor.deadline)
     }
     let target = try CopyTarget(copy, relation, bindingContext())
-    if catalog.hasStableCalls(forNewRowsOf: target.table) { try await data.takeSnapshot() }
+    if catalog.hasStableCalls(forNewRowsOf: target.table) { try await data.takeSnapshot(for: .statement) }
     let isOwn =
       transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0
       && !catalog.needsSession(target.table) && !settings.isReplica
@@ -187,7 +187,7 @@ extension SQLSession {
     ) { [executor] () throws(SQLError) in
       var next = executor
       let data = try await self.commitAndGoOn()
-      data.beginStatement()
+      data.beginStatement(reading: nil)
       (next.transaction, next.beginning) = (data, data.mark())
       return self.writing(next, sink: sink)
     }

@@ -76,7 +76,7 @@ struct HomeCall {
     }
     let mark = data.mark()
     let outcome: HomeOutcome
-    do throws(SQLError) { outcome = try await data.run(statement) } catch {
+    do throws(SQLError) { outcome = try await data.ship(statement) } catch {
       // A function may have a handler for the deadlock, and meets it again here.
       guard error.state == .deadlockDetected, execution.bound.runsRoutines else { throw error }
       try await data.rollback(to: mark)

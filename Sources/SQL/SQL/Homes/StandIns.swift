@@ -24,9 +24,9 @@ package final class StandIns: Sendable {
     self.loops = loops
   }
 
-  package static func accept(on dataPlane: any DataPlane, runtime: Runtime, by factory: SQLSessionFactory) {
+  package static func runner(on runtime: Runtime, by factory: SQLSessionFactory) -> HomeRunner {
     let standIns = StandIns(factory, loops: runtime.loops)
-    dataPlane.acceptStatements { await standIns.run($0, in: $1, loopIndex: $2) }
+    return { await standIns.run($0, in: $1, loopIndex: $2) }
   }
 
   private func run(_ bytes: [UInt8], in transaction: any BorrowedTransaction, loopIndex: Int) async -> HomeReply? {

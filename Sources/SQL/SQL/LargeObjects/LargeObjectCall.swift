@@ -50,8 +50,8 @@ struct LargeObjectCall {
     try session.requireAccessToPast(as: rights.role)
     // A later statement that runs again must not begin the transaction anew.
     session.transaction?.noteStatement()
-    try await call.data.fixSnapshot()
-    let resume = call.data.suspendStatement()
+    try await call.data.takeSnapshot(for: .transaction)
+    let resume = call.data.suspendStatement(holdingHistory: false)
     defer { resume() }
     if function != .write || !mayDefer { try await call.flush() }
     return try await call.run(function, arguments, mayDefer: mayDefer, in: session)
@@ -169,8 +169,8 @@ struct LargeObjectCall {
 
   /// The object in a new snapshot, which later reads share.
   private func newest(_ id: UInt32) async throws(SQLError) -> LargeObject {
-    data.beginStatement()
-    try await data.takeSnapshot()
+    data.beginStatement(reading: nil)
+    try await data.takeSnapshot(for: .statement)
     return try await store.object(id)
   }
 
@@ -178,7 +178,7 @@ struct LargeObjectCall {
   /// - Returns: also the mark of the transaction's own writes that belong to this snapshot.
   private func ofStatement(_ id: UInt32) async throws(SQLError) -> (LargeObject, SavepointMark) {
     guard caller.hasSnapshot, let mark = caller.beginning else { return (try await newest(id), data.mark()) }
-    try await data.takeSnapshot()
+    try await data.takeSnapshot(for: .statement)
     return (try await past(through: mark).object(id), mark)
   }
 
@@ -198,7 +198,7 @@ struct LargeObjectCall {
     let (object, mark) = try await ofStatement(id)
     try await require(.select, on: object)
     let snapshot = OpenLargeObjects.Snapshot(
-      of: object, resume: data.suspendStatement(), mark: mark, history: data.holdSnapshot())
+      of: object, resume: data.suspendStatement(holdingHistory: true), mark: mark)
     return try opened.add(Descriptor(id: id, snapshot: snapshot, depth: depth))
   }
 

@@ -8,20 +8,17 @@ final class OpenLargeObjects {
   /// What a descriptor without `INV_WRITE` reads: the object as it was at `lo_open`.
   final class Snapshot {
     let object: LargeObject
-    /// Gives the transaction the snapshot of that moment back.
+    /// Gives the transaction the snapshot of that moment back, and holds its history.
     let resume: @Sendable () -> Void
     /// The transaction's own writes of that moment.
     let mark: SavepointMark
-    private let history: (any AnyObject & Sendable)?
 
     init(
-      of object: LargeObject, resume: @escaping @Sendable () -> Void, mark: SavepointMark,
-      history: (any AnyObject & Sendable)?
+      of object: LargeObject, resume: @escaping @Sendable () -> Void, mark: SavepointMark
     ) {
       self.object = object
       self.resume = resume
       self.mark = mark
-      self.history = history
     }
   }
 

@@ -41,8 +41,8 @@ extension SQLSession {
     }
     frame.isOfPolicy = site.isOfPolicy || outer?.isOfPolicy == true
     frame.entry = entry
-    if frame.snapshot != .ofCaller { entry.resumeCaller = transaction?.data?.suspendStatement() }
-    if frame.snapshot == .own { transaction?.data?.beginStatement() }
+    if frame.snapshot != .ofCaller { entry.resumeCaller = transaction?.data?.suspendStatement(holdingHistory: false) }
+    if frame.snapshot == .own { transaction?.data?.beginStatement(reading: nil) }
     // No statement of the function is the first or the last of its transaction.
     place = StatementPlace(isAlone: false, isLast: false)
     entry.transaction?.state.noteStatement()

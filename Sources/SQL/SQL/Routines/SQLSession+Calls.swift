@@ -26,8 +26,8 @@ extension SQLSession {
         throw SQLError(.internalError, "a statement that is no call")
       }
       let data = try beginData()
-      try await data.fixSnapshot()
-      if !routines.keepsSnapshot { data.beginStatement() }
+      try await data.takeSnapshot(for: .transaction)
+      if !routines.keepsSnapshot { data.beginStatement(reading: nil) }
       executor.transaction = data
       arguments =
         try await executor.all(of: QueryDriver(planned.arguments, executor, on: queryLoop).rows, "A call")

@@ -60,21 +60,16 @@ struct AdvisoryLockRequest {
     return request
   }
 
-  /// - Returns: the transaction that keeps the lock.
-  func run() async throws(SQLError) -> any Transaction {
+  func run() async throws(SQLError) -> any KeptLock {
     let key = try table.documentKey(for: own)
     var keeping = locking
     keeping.keptKey = key
     var failureCount = 0
     while true {
-      let transaction = dataPlane.begin(options)
       do throws(SQLError) {
-        transaction.beginStatement()
         let read = table.read([0], of: .points([key]), where: nil)
-        _ = try await transaction.read(read, locking: keeping, deadline: deadline).all()
-        return transaction
+        return try await dataPlane.keepLock(of: read, keeping, options: options, deadline: deadline)
       } catch {
-        await transaction.rollback()
         failureCount += 1
         guard error.state == .serializationFailure, failureCount < Self.attemptsMax else { throw error }
       }

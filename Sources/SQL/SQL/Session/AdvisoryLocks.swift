@@ -12,18 +12,18 @@ import Values
 final class AdvisoryLocks {
   typealias Key = AdvisoryLock.Key
 
-  /// One mode of a lock: how often the session has asked for it, and the transactions that keep it.
+  /// One mode of a lock: how often the session has asked for it, and the locks of keys that it consists of.
   private struct Mode {
     var sessionCount = 0
     /// When the session's transaction took it, in the order in which locks were taken.
     var takenByTransaction: Int?
-    var transactions: [any Transaction] = []
+    var kept: [any KeptLock] = []
     var isWanted: Bool { sessionCount > 0 || takenByTransaction != nil }
   }
 
   private struct Hold {
     var exclusive = Mode()
-    /// Without transactions, the exclusive lock stands in for it.
+    /// Without a kept lock, the exclusive lock stands in for it.
     var shared = Mode()
     /// Whether the shared lock is a turn and a reservation, which an exclusive lock of the session can stand beside.
     var isReserved = false
@@ -33,15 +33,15 @@ final class AdvisoryLocks {
       set { if isShared { shared = newValue } else { exclusive = newValue } }
     }
 
-    /// Removes the transactions that no wanted mode needs.
+    /// Removes the kept locks that no wanted mode needs.
     /// - Returns: these, in the order in which they have to end.
-    mutating func removeUnneeded() -> [any Transaction] {
-      var unneeded: [any Transaction] = []
-      if !exclusive.isWanted, !shared.isWanted || !shared.transactions.isEmpty {
-        unneeded += exchange(&exclusive.transactions, with: [])
+    mutating func removeUnneeded() -> [any KeptLock] {
+      var unneeded: [any KeptLock] = []
+      if !exclusive.isWanted, !shared.isWanted || !shared.kept.isEmpty {
+        unneeded += exchange(&exclusive.kept, with: [])
       }
       if !shared.isWanted {
-        unneeded += exchange(&shared.transactions, with: [])
+        unneeded += exchange(&shared.kept, with: [])
         isReserved = false
       }
       return unneeded
@@ -61,8 +61,8 @@ final class AdvisoryLocks {
   var areLost: Bool {
     !isEmpty
       && holds.values.contains { hold in
-        hold.exclusive.transactions.contains { $0.hasLostLocks }
-          || hold.shared.transactions.contains { $0.hasLostLocks }
+        hold.exclusive.kept.contains { $0.isLost }
+          || hold.shared.kept.contains { $0.isLost }
       }
   }
 
@@ -74,7 +74,7 @@ final class AdvisoryLocks {
   ) async throws(SQLError) -> Bool {
     defer { show(key) }
     let known = holds[key]?[isShared: call.isShared]
-    if known?.isWanted != true, known?.transactions.isEmpty != false {
+    if known?.isWanted != true, known?.kept.isEmpty != false {
       if call.action == .lock { show(key, awaiting: AdvisoryLock(key, isShared: call.isShared, isGranted: false)) }
       do throws(SQLError) {
         let request = try await AdvisoryLockRequest(
@@ -98,7 +98,7 @@ final class AdvisoryLocks {
   private func acquire(_ key: Key, isShared: Bool, by request: AdvisoryLockRequest) async throws(SQLError) {
     guard let hold = holds[key] else {
       var hold = Hold()
-      hold[isShared: isShared].transactions = [try await request.run()]
+      hold[isShared: isShared].kept = [try await request.run()]
       holds[key] = hold
       return
     }
@@ -110,36 +110,36 @@ final class AdvisoryLocks {
       }
     } else {
       if !hold.isReserved { try await reserve(key, by: request, mayWait: true) }
-      let transaction = try await request.upgrade.run()
-      holds[key]?.exclusive.transactions = [transaction]
+      let upgraded = try await request.upgrade.run()
+      holds[key]?.exclusive.kept = [upgraded]
     }
   }
 
   /// Makes a turn and a reservation the session's shared lock.
   private func reserve(_ key: Key, by request: AdvisoryLockRequest, mayWait: Bool) async throws(SQLError) {
     let turn = try await request.turn.run()
-    let reservation: any Transaction
+    let reservation: any KeptLock
     do throws(SQLError) {
       reservation = try await request.reservation(mayWait: mayWait).run()
     } catch {
-      await turn.rollback()
+      await turn.release()
       throw error
     }
     // The reservation is only worth something if the session has held the lock until now.
-    guard !areLost, let former = holds[key]?.shared.transactions else {
-      await turn.rollback()
-      await reservation.rollback()
+    guard !areLost, let former = holds[key]?.shared.kept else {
+      await turn.release()
+      await reservation.release()
       throw SQLError(.adminShutdown, "advisory locks are lost")
     }
-    holds[key]?.shared.transactions = [turn, reservation]
+    holds[key]?.shared.kept = [turn, reservation]
     holds[key]?.isReserved = true
-    for transaction in former { await transaction.rollback() }
+    for lock in former { await lock.release() }
   }
 
   private func show(_ key: Key, awaiting awaited: AdvisoryLock? = nil) {
     var locks: [AdvisoryLock] = []
     if let hold = holds[key] {
-      if !hold.exclusive.transactions.isEmpty { locks.append(AdvisoryLock(key, isShared: false, isGranted: true)) }
+      if !hold.exclusive.kept.isEmpty { locks.append(AdvisoryLock(key, isShared: false, isGranted: true)) }
       if hold.shared.isWanted { locks.append(AdvisoryLock(key, isShared: true, isGranted: true)) }
     }
     if let awaited { locks.append(awaited) }
@@ -189,7 +189,7 @@ final class AdvisoryLocks {
     let unneeded = hold.removeUnneeded()
     holds[key] = hold.exclusive.isWanted || hold.shared.isWanted ? hold : nil
     show(key)
-    for transaction in unneeded { await transaction.rollback() }
+    for lock in unneeded { await lock.release() }
   }
 }
 

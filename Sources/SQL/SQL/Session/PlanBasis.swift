@@ -68,7 +68,8 @@ extension SQLSession {
   /// Carries a statement's plans over to the present catalog, if their basis is unchanged there.
   func carryOver(_ statement: CachedStatement) {
     guard let basis = statement.basis, case let catalog = catalog, statement.catalogVersion != catalog.version,
-      transaction?.data?.seesOwnCatalog != true, basis.dependencies.hold(in: catalog), basis.searchPath == searchPath
+      transaction?.data?.hasOwnCatalog(by: .changesOrSnapshot) != true, basis.dependencies.hold(in: catalog),
+      basis.searchPath == searchPath
     else { return }
     statement.catalogVersion = catalog.version
   }
@@ -76,7 +77,7 @@ extension SQLSession {
   /// Whether the session may run a statement's plan now.
   func isCurrent(_ statement: CachedStatement) -> Bool {
     let data = transaction?.data
-    let viewOf = data?.seesOwnCatalog == true ? data?.id : nil
+    let viewOf = data?.hasOwnCatalog(by: .changesOrSnapshot) == true ? data?.id : nil
     if statement.isCurrent(catalog.version, viewOf, planGeneration) { return true }
     carryOver(statement)
     return statement.isCurrent(catalog.version, viewOf, planGeneration)

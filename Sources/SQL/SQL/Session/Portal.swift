@@ -98,7 +98,7 @@ final class PortalRows {
   private var resumeQuery: (@Sendable () -> Void)?
   private var waiting: ArraySlice<Row> = []
   /// Of a `LockingCursor`, whose locks find out what has become of each row since the query's snapshot.
-  private var history: (any AnyObject & Sendable)?
+  private var history: (@Sendable () -> Void)?
   /// Set where such a cursor has locked its rows before their fetch: the place behind these locks, and what takes them again.
   private var earlyLocks: (mark: SavepointMark, take: (_ takenCount: Int) async throws(SQLError) -> Void)?
   /// Why it could not take them again. Each later fetch fails so.
@@ -122,8 +122,9 @@ final class PortalRows {
     in transaction: (any Transaction)? = nil
   ) {
     self.transaction = transaction
-    resumeQuery = transaction?.suspendStatement()
-    if cursor is LockingCursor { history = transaction?.holdSnapshot() }
+    let isLocking = cursor is LockingCursor
+    resumeQuery = transaction?.suspendStatement(holdingHistory: isLocking)
+    if isLocking { history = resumeQuery }
     self.cursor = cursor
     self.limits = limits
     self.tagName = tagName
@@ -234,10 +235,10 @@ final class PortalRows {
       throw SQLError(.objectNotInPrerequisiteState, "a cursor cannot be read by a function that it calls")
     }
     isFetching = true
-    let resumeCaller = transaction?.suspendStatement()
+    let resumeCaller = transaction?.suspendStatement(holdingHistory: false)
     resumeQuery?()
     defer {
-      resumeQuery = transaction?.suspendStatement()
+      resumeQuery = transaction?.suspendStatement(holdingHistory: false)
       resumeCaller?()
       isFetching = false
     }

@@ -10,12 +10,12 @@ import Values
 
 /// Gives the parts of queries that come to a node what a session gives its own queries: a query thread, memory and a clock.
 package enum QueryParts {
-  package static func accept(on dataPlane: any DataPlane, runtime: Runtime, scheduler: Scheduler) {
+  package static func runner(on dataPlane: any DataPlane, runtime: Runtime, scheduler: Scheduler) -> PartRunner {
     // The gateway of the query has checked the privileges, and counts the scans.
     let session = Executor.Session(
       dataPlane: dataPlane, settings: Settings(user: "", connectionsMax: 0),
       facts: SessionFacts(ofNodeIn: ""), registry: SessionRegistry(), virtualTables: .standard)
-    dataPlane.acceptParts {
+    return {
       [clock = runtime.clock, random = runtime.random, memory = runtime.memory] part, transaction in
       guard let origin = part.arguments.session else { return nil }
       var limits = ExecutionLimits()

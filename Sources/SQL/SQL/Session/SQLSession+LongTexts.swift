@@ -41,7 +41,8 @@ extension SQLSession {
       var context = bindingContext()
       context.now = transaction?.startTime ?? statementTime
       try await statement.bind(
-        on: queryLoop, in: context, by: basisRecorder, viewOf: data?.seesOwnCatalog == true ? data?.id : nil,
+        on: queryLoop, in: context, by: basisRecorder,
+        viewOf: data?.hasOwnCatalog(by: .changesOrSnapshot) == true ? data?.id : nil,
         settingsGeneration: planGeneration, clock: clock)
       carryOver(statement)
       if statement.isOf(catalog.version, planGeneration) { return statement.plan }

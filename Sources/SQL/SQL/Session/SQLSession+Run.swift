@@ -55,7 +55,7 @@ extension SQLSession {
 
   /// Whether names mean what they mean for every other session with these settings.
   var mayUseLiftedPlans: Bool {
-    transaction?.phase != .failed && transaction?.data?.seesOwnCatalog != true && readTime == nil
+    transaction?.phase != .failed && transaction?.data?.hasOwnCatalog(by: .changesOrSnapshot) != true && readTime == nil
       && dataPlane.catalogIsCurrent && settings.optimizes
   }
 
@@ -69,7 +69,8 @@ extension SQLSession {
     let data = transaction?.data
     return try statement.plan(
       in: bindingContext(), catalogVersion: version,
-      viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: planGeneration, clock: clock
+      viewOf: data?.hasOwnCatalog(by: .changesOrSnapshot) == true ? data?.id : nil, settingsGeneration: planGeneration,
+      clock: clock
     ) { given, context throws(SQLError) in try texts.sharedPlan(of: statement, given: given, in: context, self) }
   }
 
@@ -126,7 +127,8 @@ extension SQLSession {
 
   /// A transaction that changes definitions may give names away itself.
   func requireLockedNames() throws(SQLError) {
-    guard let transaction, !transaction.lockedNames.isEmpty, transaction.data?.changesSchema != true else { return }
+    guard let transaction, !transaction.lockedNames.isEmpty, transaction.data?.hasOwnCatalog(by: .changes) != true
+    else { return }
     try transaction.lockedNames.requireSame(in: catalog)
   }
 

@@ -15,8 +15,8 @@ extension SQLSession {
   func exportSnapshot() async throws(SQLError) -> String {
     guard hasNoSavepoint else { throw SQLError(.activeTransaction, "cannot export a snapshot from a subtransaction") }
     let data = try beginData()
-    if routines.frames.isEmpty { data.beginStatement() }
-    let time = try await data.exportSnapshot()
+    if routines.frames.isEmpty { data.beginStatement(reading: nil) }
+    let time = try await data.takeSnapshot(for: .export).time
     // The transaction must not begin anew, with another snapshot.
     transaction?.noteStatement()
     return "\(time.microseconds).\(time.logical)"

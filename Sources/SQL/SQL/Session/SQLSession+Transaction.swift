@@ -195,7 +195,9 @@ extension SQLSession {
   ) throws(SQLError) -> (any Transaction)? {
     let situation = situation
     let joins = Routing.joinsTransaction(access, in: situation)
-    if let data = transaction?.data { return joins || situation.readsPast || data.changesSchema ? data : nil }
+    if let data = transaction?.data {
+      return joins || situation.readsPast || data.hasOwnCatalog(by: .changes) ? data : nil
+    }
     guard joins else { return nil }
     let staleTime = staleTime(writes: writes, query: query)
     if staleTime == nil, Routing.standsForTransaction(access, writes: writes, in: situation) { return nil }

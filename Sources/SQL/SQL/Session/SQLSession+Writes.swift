@@ -43,10 +43,10 @@ extension SQLSession {
   {
     if let data = transaction?.data { return data }
     let data = try beginData()
-    if data.options.isolation > .readCommitted, runsAlone, !place.isPart, routines.regionalAttempt == nil {
-      _ = try await data.takeRegionalSnapshot { .beginning(scope()) }
+    if data.options.isolation > .readCommitted {
+      let triesRegion = runsAlone && !place.isPart && routines.regionalAttempt == nil
+      try await data.takeSnapshot(for: triesRegion ? .transactionNear(scope) : .transaction)
     }
-    if data.options.isolation > .readCommitted { try await data.fixSnapshot() }
     data.beginStatement(reading: scope)
     return data
   }
@@ -81,9 +81,9 @@ extension SQLSession {
     var own = executor(parameters: [], isTimed: isTimed)
     own.transaction = data
     let executor = writing(own, sink: sink)
-    let resume = data.suspendStatement()
+    let resume = data.suspendStatement(holdingHistory: false)
     defer { resume() }
-    data.beginStatement()
+    data.beginStatement(reading: nil)
     try await queryLoop.compute { () throws(SQLError) in try await executor.runDeferred(which) }
   }
 }

@@ -65,7 +65,7 @@ enum TableLocks {
     let data = isAlone ? session.dataPlane.begin(options) : try session.beginData()
     var failure: SQLError?
     for table in named where failure == nil {
-      do throws(SQLError) { try await data.willLock(table, deadline: session.statementDeadline()) } catch {
+      do throws(SQLError) { try await data.lock(.table(table), deadline: session.statementDeadline()) } catch {
         // The table has another version after the wait, to which the statement has yet to be bound.
         if error.state != .serializationFailure { failure = error }
       }

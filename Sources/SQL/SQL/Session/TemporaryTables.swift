@@ -72,7 +72,7 @@ extension SQLSession {
     emptiedAtCommit.removeAll { data.catalog.tables[$0] == nil && dataPlane.catalog.tables[$0] == nil }
     // A newer table may refer to an older one.
     for table in emptiedAtCommit.reversed().compactMap({ data.catalog.tables[$0] }) where table.isTemporary {
-      data.beginStatement()
+      data.beginStatement(reading: nil)
       try await BulkRows(of: table, in: data, deadline: statementDeadline()).deleteAll()
     }
   }

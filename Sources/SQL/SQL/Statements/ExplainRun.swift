@@ -107,7 +107,7 @@ struct ExplainRun {
   /// The query in the form in which a leader counts its rows.
   private func leaderQuery(_ session: isolated SQLSession) -> LeaderQuery? {
     guard session.settings.optimizes, session.readTime == nil, session.settings.stalenessMilliseconds == 0,
-      session.transaction?.data?.seesOwnCatalog != true, let place = execution.planned?.place,
+      session.transaction?.data?.hasOwnCatalog(by: .changesOrSnapshot) != true, let place = execution.planned?.place,
       let tree = plan.statement.body.queries.first?.tree
     else { return nil }
     return LeaderQuery(tree, place, isCounted: true)

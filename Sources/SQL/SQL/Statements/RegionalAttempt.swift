@@ -22,7 +22,7 @@ enum RegionalAttempt {
     guard callsOnlyReaders(execution.bound), !session.dataPlane.catalog.tablespaces.isEmpty,
       !session.routines.keepsSnapshot, session.routines.regionalAttempt == nil, !session.place.isPart,
       execution.statement.reader != .cursor, !execution.statement.needsAllRegions,
-      session.transaction?.data?.changesSchema != true
+      session.transaction?.data?.hasOwnCatalog(by: .changes) != true
     else { return false }
     if session.settings.currentCharacteristics.level.isolation == .readCommitted { return true }
     return session.runsAlone && session.transaction?.data == nil

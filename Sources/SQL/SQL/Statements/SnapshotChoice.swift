@@ -32,9 +32,13 @@ enum SnapshotChoice {
     _ execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
   ) async throws(SQLError) {
     // No plan tells which tables a function will read.
-    if session.routines.keepsSnapshot { session.routines.sharedReadCount &+= 1 } else { data.beginStatement() }
+    if session.routines.keepsSnapshot {
+      session.routines.sharedReadCount &+= 1
+    } else {
+      data.beginStatement(reading: nil)
+    }
     if session.routines.isInRegionalAttempt { try await tryRegion(for: execution, planned, in: data, of: session) }
-    try await data.takeSnapshot()
+    try await data.takeSnapshot(for: .statement)
   }
 
   /// Takes a snapshot of this region, for a transaction above `READ COMMITTED`, or for a statement that shares its snapshot with functions.
@@ -43,7 +47,7 @@ enum SnapshotChoice {
   ) async throws(SQLError) {
     let reach =
       session.dataPlane.catalog.tablespaces.isEmpty ? nil : await reach(of: execution, planned, in: data, session)
-    guard let reach, try await data.takeRegionalSnapshot(reach) else { return }
+    guard let reach, try await data.takeSnapshot(for: .region(reach)).isRegional else { return }
     if session.routines.regionalAttempt == .begun { session.routines.regionalAttempt = .hasSnapshot }
   }
 

@@ -118,7 +118,7 @@ final class StatementRun {
       let reads = session.routines.sharedReadCount
       if lends {
         try await session.portals.keepRows(from: plan, in: session.transaction?.data)
-        session.transaction?.data?.beginStatement()
+        session.transaction?.data?.beginStatement(reading: nil)
       }
       execution.executor = try await SlotValues.filled(execution, hasSnapshot: lends, in: session, sink: sink)
       hasSnapshot = lends && session.routines.sharedReadCount != reads
@@ -170,7 +170,9 @@ final class StatementRun {
         try await session.portals.keepRows(in: session.transaction?.data, writing: true, locking: syntax.changesSchema)
       }
       // What changes the schema wants the newest rows.
-      if !syntax.changesSchema { try await session.dataTransaction(for: .none, writes: false)?.fixSnapshot() }
+      if !syntax.changesSchema {
+        try await session.dataTransaction(for: .none, writes: false)?.takeSnapshot(for: .transaction)
+      }
     }
     let result = try await session.runUtility(syntax, execution, sink: sink)
     // What it did in the transaction must not go when a later statement begins anew.
@@ -209,7 +211,11 @@ final class StatementRun {
     return Wait { [self] () throws(SQLError) in
       try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: session)
       // Also by a statement that finds no reason to look at a row.
-      if execution.plan.exportsSnapshot { try await data.takeSnapshot() } else { try await data.fixSnapshot() }
+      if execution.plan.exportsSnapshot {
+        try await data.takeSnapshot(for: .statement)
+      } else {
+        try await data.takeSnapshot(for: .transaction)
+      }
       return try beginStatement(in: data, session)
     }
   }
@@ -456,7 +462,9 @@ final class StatementRun {
     guard error.state == .uniqueViolation || error.breaksForeignKey, !error.isRaised,
       let data = session.transaction?.data, session.routines.frames.isEmpty
     else { return error }
-    do throws(SQLError) { try await data.confirmLocks() } catch let loss { return Task.isCancelled ? error : loss }
+    do throws(SQLError) { try await data.confirm(.locks, deadline: nil) } catch let loss {
+      return Task.isCancelled ? error : loss
+    }
     return error
   }
 

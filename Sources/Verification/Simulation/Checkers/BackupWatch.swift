@@ -181,7 +181,7 @@ final class BackupWatch: Sendable {
         let read = TableRead(
           table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
           pipeline: RowPipeline(filter: nil, output: .rows(projection: columns, limit: nil)), isOrdered: true)
-        let batches = try await transaction.read(read, locking: nil, deadline: nil)
+        let batches = try await transaction.read(read, seeing: .snapshot, locking: nil, deadline: nil)
         var rows: [String] = []
         while let batch = try await batches.next() { rows += batch.map { "\($0)" } }
         sample.tables[table.name] = rows

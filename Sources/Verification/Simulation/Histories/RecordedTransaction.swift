@@ -76,10 +76,10 @@ struct RecordedTransaction {
   private func rows(
     _ table: TableNumber, _ selection: KeySelection, locking: RowLocking?
   ) async throws(SQLError) -> [Row] {
-    transaction.beginStatement()
+    transaction.beginStatement(reading: nil)
     let pairs = try PairTable(table.name, at: core)
     let batches = try await transaction.read(
-      pairs.tableRead(of: selection), locking: locking, deadline: History.deadline(core))
+      pairs.tableRead(of: selection), seeing: .snapshot, locking: locking, deadline: History.deadline(core))
     var rows: [Row] = []
     while let batch = try await batches.next() { rows.append(contentsOf: batch) }
     return rows
@@ -148,12 +148,12 @@ struct RecordedTransaction {
 
   private func mutate(_ number: TableNumber, _ mutation: Mutation, isBlind: Bool = false) async throws(SQLError) -> Int
   {
-    transaction.beginStatement()
+    transaction.beginStatement(reading: nil)
     let table = try PairTable(number.name, at: core).table
     precondition(!table.hasOwnDependents, "the key-value layer keeps no index and no foreign key")
     var request = TableMutation(table: table.id, schemaVersion: table.version, mutation: mutation, returning: nil)
     request.isBlind = isBlind
-    return try await transaction.mutateAlone(request, deadline: History.deadline(core)).affectedCount
+    return try await transaction.write(request, deadline: History.deadline(core)).affectedCount
   }
 
   private func put(_ rows: [Row], into table: TableNumber) async throws(SQLError) {

@@ -262,8 +262,9 @@ package struct PairTable {
     let time = HybridTime(microseconds: core.clock.latest().microseconds - secondsAgo * 1_000_000)
     let transaction = core.gateway.begin(TransactionOptions(isReadOnly: true, readTime: time))
     do throws(SQLError) {
-      transaction.beginStatement()
-      let batches = try await transaction.read(tableRead(of: table.allKeys), locking: nil, deadline: deadline)
+      transaction.beginStatement(reading: nil)
+      let batches = try await transaction.read(
+        tableRead(of: table.allKeys), seeing: .snapshot, locking: nil, deadline: deadline)
       var rows: [Row] = []
       while let batch = try await batches.next() { rows += batch }
       await transaction.rollback()

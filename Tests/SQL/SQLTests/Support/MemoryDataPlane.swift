@@ -146,7 +146,7 @@ final class MemoryDataPlane: DataPlane {
   }
 
   /// One table's rows, and nothing that follows from them.
-  func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+  func write(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     // Parts of one statement may come at the same time, and two of them may have the same key.
     try writing.withLock { _ throws(SQLError) in try mutateInTurn(mutation) }
   }

@@ -7,7 +7,7 @@ import Values
 
 /// The leader of a tablet in memory. A query that waits goes through its binary form, as on its way to another node.
 extension MemoryDataPlane {
-  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+  func ship(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
     state.withLock { $0.readsAtOnce } ? run(read, over: self) : .waits { self.send(read, to: self) }
   }
 
@@ -45,13 +45,13 @@ extension MemoryDataPlane {
 }
 
 extension MemoryTransaction {
-  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+  func ship(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
     guard mayUseLeader else { return .declined }
     if plane.state.withLock({ $0.readsAtOnce }) { return plane.run(read, over: view) }
     return .waits { self.plane.send(read, to: self.view) }
   }
 
-  private var mayUseLeader: Bool { options.readTime == nil && !changesSchema }
+  private var mayUseLeader: Bool { options.readTime == nil && !hasOwnCatalog(by: .changes) }
 }
 
 private final class MemoryTablet: LeaderRows {

@@ -13,13 +13,28 @@ extension MemoryDataPlane {
     return MemoryTransaction(on: self, options)
   }
 
+  func keepLock(of read: TableRead, _ locking: RowLocking, options: TransactionOptions, deadline: Deadline?)
+    async throws(SQLError) -> any KeptLock
+  {
+    state.withLock { $0.begun.append(options) }
+    let transaction = MemoryTransaction(on: self, options)
+    do throws(SQLError) {
+      transaction.beginStatement(reading: nil)
+      _ = try await transaction.read(read, seeing: .snapshot, locking: locking, deadline: deadline)
+      return transaction
+    } catch {
+      await transaction.rollback()
+      throw error
+    }
+  }
+
   /// As a leader, it takes a statement from which nothing follows.
-  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+  func ship(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     guard case .change(let mutation) = write.step, write.keySource == nil, write.program == nil, !mutation.needsCatalog
     else { return nil }
     note("plain mutate")
     try failIfAsked(.mutate)
-    return try await mutateAlone(mutation, deadline: deadline)
+    return try await self.write(mutation, deadline: deadline)
   }
 
   /// Fails with 40001 if a test asked for it.
@@ -77,7 +92,7 @@ final class MemoryTransaction: Transaction {
   }
 
   var catalog: CatalogSnapshot { plane.catalog }
-  var changesSchema: Bool { state.withLock { $0.before != nil } }
+  func hasOwnCatalog(by cause: CatalogDifference) -> Bool { state.withLock { $0.before != nil } }
   var knownSnapshotCatalog: CatalogSnapshot? { nil }
   func snapshotCatalog(for scope: ObjectHistory.Scope) -> CatalogSnapshot? { nil }
 
@@ -132,7 +147,9 @@ final class MemoryTransaction: Transaction {
     }
   }
 
-  func beginStatement() {
+  func suspendStatement(holdingHistory: Bool) -> @Sendable () -> Void { {} }
+
+  func beginStatement(reading scope: (@Sendable () -> [KeyRange])?) {
     plane.note("statement")
     if options.isolation == .readCommitted { look() }
   }
@@ -148,11 +165,15 @@ final class MemoryTransaction: Transaction {
     }
   }
 
-  /// It has had one since it began.
-  func fixSnapshot() async {}
+  /// The copy of the rows is its snapshot.
+  func takeSnapshot(for use: SnapshotUse) throws(SQLError) -> TakenSnapshot {
+    if case .export = use { throw SQLError(.featureNotSupported, "this snapshot cannot be exported") }
+    return TakenSnapshot(at: .max)
+  }
 
-  /// The copy of the rows is one.
-  func takeSnapshot() async {}
+  func confirm(_ assumption: TransactionAssumption, deadline: Deadline?) -> Bool {
+    if case .snapshot = assumption { !hasSnapshot } else { true }
+  }
 
   func setLockTimeout(milliseconds: UInt64) {
     let isNew = state.withLock { state in
@@ -177,8 +198,13 @@ final class MemoryTransaction: Transaction {
   }
 
   func read(
-    _ read: TableRead, locking: RowLocking?, deadline: Deadline?
+    _ read: TableRead, seeing versions: ReadVersions, locking: RowLocking?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
+    switch versions {
+    case .snapshot: break
+    case .current: beginStatement(reading: nil)
+    case .newest: return try await readNewest(read, locking: locking, deadline: deadline)
+    }
     plane.note(locking.map { "read locking \($0.strength) \($0.policy)" } ?? "read")
     try plane.failIfAsked(.read)
     var read = read
@@ -219,9 +245,15 @@ final class MemoryTransaction: Transaction {
     return MemoryDataPlane.ListedBatches([rows])
   }
 
-  func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
+  func ingest(_ mutation: TableMutation, deadline: Deadline?) -> MutationResult? { nil }
+  func ship(_ write: LeaderWrite, deadline: Deadline?) -> MutationResult? { nil }
+  func ship(_ statement: HomeStatement) -> HomeOutcome { .missed }
 
-  func mutateAlone(
+  func ship(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?)
+    -> PartAnswer?
+  { nil }
+
+  func write(
     _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
   ) async throws(SQLError) -> MutationResult {
     plane.note("mutate")
@@ -231,7 +263,7 @@ final class MemoryTransaction: Transaction {
     return result
   }
 
-  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+  func write(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
     plane.note("mutate")
     for mutation in mutations { _ = try await apply(mutation, deadline: deadline) }
     try plane.failIfAsked(.mutate)
@@ -250,7 +282,7 @@ final class MemoryTransaction: Transaction {
     let view = self.view
     var reported = mutation
     reported.wantsChanges = true
-    var result = try await view.mutateAlone(reported, deadline: deadline)
+    var result = try await view.write(reported, deadline: deadline)
     let after = view.state.withLock { $0.rows }
     let table = try plane.table(mutation.table)
     let committed = plane.state.withLock { $0.rows }
@@ -274,13 +306,14 @@ final class MemoryTransaction: Transaction {
 
   func lock(_ lock: KeyLock, deadline: Deadline?) async throws(SQLError) -> [LockedRow] {
     try await lock.rows(
-      in: lock.isNewest
-        ? readNewest(lock.read, locking: lock.locking, deadline: deadline)
-        : read(lock.read, locking: lock.locking, deadline: deadline))
+      in: read(lock.read, seeing: lock.isNewest ? .newest() : .snapshot, locking: lock.locking, deadline: deadline))
   }
 
-  func readNewest(
-    _ read: TableRead, locking: RowLocking, deadline: Deadline?
+  /// No tablet takes the locks of proxies.
+  func lock(_ lock: RowlessLock, deadline: Deadline?) -> Bool { if case .table = lock { true } else { false } }
+
+  private func readNewest(
+    _ read: TableRead, locking: RowLocking?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
     let newest = MemoryTransaction(on: plane, TransactionOptions())
     let writes = state.withLock { $0.writes }
@@ -288,11 +321,11 @@ final class MemoryTransaction: Transaction {
       state.writes = writes
       for (place, rows) in writes { for (key, row) in rows { state.rows[place, default: [:]][key] = row } }
     }
-    if let mark = locking.tellsVersionsSince { return try await rowsWithVersions(read, of: newest.view, since: mark) }
+    if let mark = locking?.tellsVersionsSince { return try await rowsWithVersions(read, of: newest.view, since: mark) }
     return try await newest.view.read(read, deadline: deadline)
   }
 
-  func probe(_ reads: [TableRead], _ probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]] {
+  func lock(_ reads: [TableRead], probing probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]] {
     var found = [[Row]](repeating: [], count: reads.count)
     for (place, read) in reads.enumerated() {
       let batches = try await readNewest(read, locking: probe.locking, deadline: deadline)
@@ -301,21 +334,11 @@ final class MemoryTransaction: Transaction {
     return found
   }
 
-  func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
-  {
-    try await readNewest(read, locking: ReferencedKeys.locking, deadline: deadline)
-  }
-
-  func newestTime(of keys: [KeyRange]) async throws(SQLError) -> HybridTime { .max }
-
   private static func bytes(_ row: Row) -> [UInt8] {
     var writer = ByteWriter()
     for value in row { writer.write(value) }
     return writer.bytes
   }
-
-  func keepLocks(deadline: Deadline?) async throws(SQLError) {}
-  var hasLostLocks: Bool { false }
 
   func mark() -> SavepointMark {
     let stored = stored
@@ -367,4 +390,9 @@ final class MemoryTransaction: Transaction {
     }
     if let before { restore(before) }
   }
+}
+
+extension MemoryTransaction: KeptLock {
+  var isLost: Bool { false }
+  func release() async { await rollback() }
 }

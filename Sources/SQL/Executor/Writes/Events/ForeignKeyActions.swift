@@ -92,14 +92,14 @@ final class ForeignKeyActions {
     let mark = keyValues.mark()
     command.writer.beginning = mark
     try await command.operation.begin()
-    let resume = transaction.suspendStatement()
+    let resume = transaction.suspendStatement(holdingHistory: false)
     defer { resume() }
     let relations = [child] + child.indexes.compactMap { executor.catalog.tables[$0.relation] }
     let rows = ReferencingRows(child, action.key, action.keys, in: executor.catalog)
     let scope = relations.flatMap { rows.scope(in: $0, executor.catalog) }
     transaction.beginStatement { scope.merged }
     // The lock must find the rows that the search has found, to notice one that has moved since.
-    if !scope.isEmpty { try await transaction.takeSnapshot() }
+    if !scope.isEmpty { try await transaction.takeSnapshot(for: .statement) }
 
     let checks = ForeignKeyChecks(action.key, of: child, keyValues)
     var run = Run(action, checks, command.operation, command.writer, keyValues, executor)
@@ -139,7 +139,7 @@ final class ForeignKeyActions {
     func found(_ given: TableRead) async throws(SQLError) -> any RowBatches {
       var read = keyValues.current(given)
       read.ownWritesThrough = mark
-      return try await keyValues.base.read(read, locking: nil, deadline: keyValues.deadline)
+      return try await keyValues.base.read(read, seeing: .snapshot, locking: nil, deadline: keyValues.deadline)
     }
     func documents(_ batch: [Row]) throws(SQLError) -> [[UInt8]] {
       try batch.map { values throws(SQLError) in try child.documentKey(keyValues: values) }

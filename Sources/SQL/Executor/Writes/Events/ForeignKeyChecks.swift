@@ -122,7 +122,7 @@ struct ForeignKeyChecks {
     -> SmallSet<[UInt8]>?
   {
     // Other transactions may know other tablets of the table, or not know the foreign key.
-    guard !wanted.isEmpty, !keyValues.base.changesSchema, let document = try? child.documentKey(for: row),
+    guard !wanted.isEmpty, !keyValues.base.hasOwnCatalog(by: .changes), let document = try? child.documentKey(for: row),
       let range = KeyRange(prefix: document)
     else { return nil }
     let locks = ProxyLocks(for: wanted, of: key, in: child, ranges: [range], strength: .keyShare)

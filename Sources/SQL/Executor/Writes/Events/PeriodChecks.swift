@@ -85,8 +85,8 @@ struct PeriodChecks {
   }
 
   private func newestRows(_ read: TableRead) async throws(SQLError) -> [Row] {
-    try await keyValues.base.readNewest(
-      keyValues.current(read), locking: Exclusion.locking, deadline: keyValues.deadline
+    try await keyValues.base.read(
+      keyValues.current(read), seeing: .newest(), locking: Exclusion.locking, deadline: keyValues.deadline
     ).all()
   }
 }

@@ -63,7 +63,8 @@ struct ReferenceLookup {
     let read = child.read(
       action.key.columns + child.keyPositions, of: .ranges(ranges), where: nil,
       limit: rowsMax)
-    let batches = try await keyValues.base.read(keyValues.current(read), locking: nil, deadline: keyValues.deadline)
+    let batches = try await keyValues.base.read(
+      keyValues.current(read), seeing: .snapshot, locking: nil, deadline: keyValues.deadline)
     var rows: [GroupKey: [[UInt8]]] = [:]
     while let batch = try await batches.next() {
       for row in batch {

@@ -24,8 +24,8 @@ struct ReferenceSearch {
       let read = keyValues.current(child.read(columns, of: .points(keys), where: rows.condition))
       let mark = keyValues.mark()
       do throws(SQLError) {
-        let locked = try await transaction.readNewest(
-          read, locking: ReferencedKeys.locking, deadline: keyValues.deadline
+        let locked = try await transaction.read(
+          read, seeing: .newest(), locking: ReferencedKeys.locking, deadline: keyValues.deadline
         ).all()
         if locked.count == keys.count { return locked }
       } catch {
@@ -46,7 +46,7 @@ struct ReferenceSearch {
       first.rowLimit = 1
       if try await read(first, at: nil).all().isEmpty { return [] }
       let stored = rows.scope(in: child, transaction.catalog)
-      let time = try await transaction.newestTime(of: (entries.selection.asRanges + stored).merged)
+      let time = try await transaction.takeSnapshot(for: .newestRows((entries.selection.asRanges + stored).merged)).time
       let batches = try await read(entries, at: time)
       var found: [[UInt8]] = []
       // The index may begin with some of the key's columns only.
@@ -63,6 +63,7 @@ struct ReferenceSearch {
   }
 
   private func read(_ read: TableRead, at time: HybridTime?) async throws(SQLError) -> any RowBatches {
-    try await transaction.readNewest(keyValues.current(read), at: time, deadline: keyValues.deadline)
+    try await transaction.read(
+      keyValues.current(read), seeing: .newest(at: time), locking: nil, deadline: keyValues.deadline)
   }
 }

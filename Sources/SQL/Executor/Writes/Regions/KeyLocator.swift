@@ -27,7 +27,9 @@ struct KeyLocator {
       guard looksFurther else { break }
       open.removeAll { found[$0] != nil }
       let newest = try await keys.partitions(referredToBy: open.map { rows[$0] }) { read throws(SQLError) in
-        try await keyValues.base.readNewest(keyValues.current(read), at: nil, deadline: keyValues.deadline).all()
+        try await keyValues.base.read(
+          keyValues.current(read), seeing: .newest(), locking: nil, deadline: keyValues.deadline
+        ).all()
       }
       for (place, number) in zip(open, newest) { numbers[place] = number }
       open.removeAll { numbers[$0] == nil }
@@ -43,7 +45,9 @@ struct KeyLocator {
     let present = Set(try await keyValues.present(wanted.compactMap(\.self), in: keys.target))
     let others = rows.indices.filter { wanted[$0].map(present.contains) != true }
     let elsewhere = try await keys.partitions(referredToBy: others.map { rows[$0] }) { read throws(SQLError) in
-      try await keyValues.base.read(keyValues.current(read), locking: nil, deadline: keyValues.deadline).all()
+      try await keyValues.base.read(
+        keyValues.current(read), seeing: .snapshot, locking: nil, deadline: keyValues.deadline
+      ).all()
     }
     var numbers = likely
     for (place, number) in zip(others, elsewhere) { numbers[place] = number }

@@ -156,7 +156,7 @@ final class TabletChange: @unchecked Sendable {
     }
     executor.counters?.countWrite()
     let mark = store.keyValues.mark()
-    let result = try await store.keyValues.base.mutateAlone(mutation, early: early, deadline: executor.deadline)
+    let result = try await store.keyValues.base.write(mutation, early: early, deadline: executor.deadline)
     guard mutation.wantsChanges else {
       output.add(count: result.affectedCount)
       return true

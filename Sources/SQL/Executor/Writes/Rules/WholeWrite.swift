@@ -17,8 +17,8 @@ extension Executor {
     else { return nil }
     limits.spillSources?.add(table.allKeys, in: catalog)
     let result =
-      if let transaction { try await transaction.run(write, deadline: deadline) } else {
-        try await dataPlane.run(write, deadline: deadline)
+      if let transaction { try await transaction.ship(write, deadline: deadline) } else {
+        try await dataPlane.ship(write, deadline: deadline)
       }
     guard result != nil, let counters else { return result }
     counters.countWrite()
