@@ -21,7 +21,7 @@ struct Apus: AsyncParsableCommand {
     ])
 
   /// As `apus 1.2.3 (commit 0123abcd, unoptimized)`. `tools/package` and the benchmarks read it.
-  private static var version: String {
+  static var version: String {
     let commit = String(cString: apus_commit())
     #if DEBUG
       let build = ", unoptimized"

@@ -84,7 +84,7 @@ struct StartCommand: AsyncParsableCommand {
       try await Joining(directory: directory).complete(&configuration, logger: logger)
       logger[metadataKey: "node"] = "\(configuration.node)"
       let node = try await ApusNode.start(
-        configuration, absoluteDataDirectory: directory, keys: keys, logger: logger, log: log,
+        configuration, absoluteDataDirectory: directory, keys: keys, logger: logger, log: log, build: Apus.version,
         sourceLink: { SQLSourceLink($0, runtime: $1) })
       mark?.noteStart()
       await TerminationSignal.wait()

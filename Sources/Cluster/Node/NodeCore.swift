@@ -209,7 +209,7 @@ package final class NodeCore: Sendable {
         }),
       versions: { [marked = identity.format] in
         NodeVersions(
-          release: configuration.release, known: configuration.versions,
+          release: configuration.release, build: configuration.build, known: configuration.versions,
           current: max(marked, catalog.current.clusterVersion))
       },
       verifyPeer: { verifier.verdict(on: $0) })

@@ -32,6 +32,8 @@ package struct NodeCoreConfiguration: Sendable {
   /// The program's version, and the cluster versions that it knows.
   package var release = ""
   package var versions = ClusterVersion.known
+  /// As in `NodeVersions`.
+  package var build = ""
   package var replicationFactor = 3
   package var maxSkewMicroseconds: UInt64 = 500_000
   /// How often the node writes down how far it has heard that the others' folders have come.

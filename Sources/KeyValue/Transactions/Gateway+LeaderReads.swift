@@ -96,7 +96,9 @@ extension Gateway {
     (remote.time, remote.transaction, remote.listsKeys) = (request.time, request.transaction, request.listsKeys)
     remote.reach = request.reach
     while true {
-      let attempt = await router.remote(node, leading: remote.tablet, .leaderRead, remote.encoded(), timeout: timeout) {
+      let attempt = await router.remote(
+        node, leading: remote.tablet, .leaderRead, remote.encoded(), timeout: timeout, isShipped: true
+      ) {
         try RemoteLeaderRequest.answer(decoding: $0)
       }
       switch attempt {
@@ -117,7 +119,9 @@ extension Gateway {
       if case .notReady = answer { return nil }
       return RemoteLeaderRequest.encoded(answer.map { $0 })
     }
-    router.transport.handle(NodeService.leaderRead.rawValue, on: router.loop, atOnce: atOnce) { origin, bytes, _ in
+    router.transport.handle(NodeService.leaderRead.rawValue, on: router.loop, atOnce: atOnce) {
+      origin, bytes, context in
+      guard context.isFromSameBuild else { return RemoteLeaderRequest.encoded(.moved) }
       guard let request = try self.request(decoding: bytes) else { return RemoteLeaderRequest.encoded(.done(nil)) }
       let answer = await self.router.tablets.run(request, from: origin)
       return RemoteLeaderRequest.encoded(answer.map { $0 })

@@ -42,7 +42,7 @@ final class PartService: Sendable {
       node, _ in
       if node == router.node { return .answer(await self.answer(request, through: gateway)) }
       let attempt = await router.remote(
-        node, leading: tablet, .queryPart, Self.encoded(request), timeout: Self.timeoutNanoseconds
+        node, leading: tablet, .queryPart, Self.encoded(request), timeout: Self.timeoutNanoseconds, isShipped: true
       ) { try Self.answer(decoding: $0, of: node) }
       // Another leader would begin anew, and might be lost as well.
       return if case .lost(mayHaveRun: true, _) = attempt { .answer(.moved) } else { attempt }
@@ -54,8 +54,9 @@ final class PartService: Sendable {
 
   func serve(through gateway: Gateway) {
     let router = gateway.router
-    router.transport.handle(NodeService.queryPart.rawValue, on: router.loop) { _, bytes, _ in
-      let answer = await self.answer(try Self.request(decoding: bytes), through: gateway)
+    router.transport.handle(NodeService.queryPart.rawValue, on: router.loop) { _, bytes, context in
+      let answer =
+        context.isFromSameBuild ? await self.answer(try Self.request(decoding: bytes), through: gateway) : .moved
       return answer.encoded { writer, found in
         writer.writeOptional(found) { writer, found in
           writer.write(found.rows)

@@ -242,9 +242,10 @@ package final class Router: Sendable {
 
   /// A call to another node, as an attempt.
   /// - Parameter tablet: the one that the node is taken to lead. Over a lagging link the attempt ends once that has another leader.
+  /// - Parameter isShipped: a node of another build then gets nothing, and the answer is `moved`, as if it had declined.
   package func remote<Value: Sendable>(
     _ node: NodeID, leading tablet: TabletID? = nil, _ service: NodeService, _ payload: [UInt8], timeout: UInt64,
-    _ decode: ([UInt8]) throws -> TabletAnswer<Value>
+    isShipped: Bool = false, _ decode: ([UInt8]) throws -> TabletAnswer<Value>
   ) async -> Attempt<Value> {
     guard payload.count <= transport.payloadBytesMax else { return .answer(.failed(tooLong)) }
     RoundTripMeter.current?.noteRemote()
@@ -255,7 +256,7 @@ package final class Router: Sendable {
     do throws(TransportError) {
       let bytes = try await transport.call(
         service.rawValue, payload, to: node, timeoutNanoseconds: timeout,
-        origin: isQueued ? origin(of: pass, at: node) : nil, isObsolete: isObsolete)
+        origin: isQueued ? origin(of: pass, at: node) : nil, needsSameBuild: isShipped, isObsolete: isObsolete)
       pass?.noteAdmission(by: node.rawValue)
       do {
         return .answer(try decode(bytes))
@@ -264,6 +265,7 @@ package final class Router: Sendable {
       }
     } catch {
       switch error {
+      case .refused where error == .otherBuild: return .answer(.moved)
       case .overloaded where isQueued: return .answer(.failed(Self.refusal(by: node)))
       case .unreachable, .refused, .overloaded, .congested: return .lost(mayHaveRun: false, reason: "\(error)")
       case .timedOut(let ran), .disconnected(let ran): return .lost(mayHaveRun: ran, reason: "\(node): \(error)")
@@ -319,9 +321,20 @@ package final class Router: Sendable {
     let isLong = request.searchedSelection.map { $0.isRange || !request.payload.isCheap } ?? false
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<MutateAnswer> = { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).mutate(request)) }
-      let bytes = request.encoded()
-      return await self.remote(node, leading: tablet.id, .mutate, bytes, timeout: timeout) {
-        try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readMutateAnswer() }
+      var bytes = request.encoded()
+      var isShipped = request.whole?.program != nil
+      while true {
+        let attempt = await self.remote(
+          node, leading: tablet.id, .mutate, bytes, timeout: timeout, isShipped: isShipped
+        ) {
+          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readMutateAnswer() }
+        }
+        guard isShipped, case .answer(.moved) = attempt else { return attempt }
+        // Only the leader can decline: an earlier attempt may have run at its predecessor.
+        var withheld = request
+        withheld.whole?.program = WithheldProgram()
+        bytes = withheld.encoded()
+        isShipped = false
       }
     }
     // Nothing of a transaction's statement counts before its commit.

@@ -22,6 +22,7 @@ final class AcceptedLink: @unchecked Sendable {
   private let core: TransportCore
   private let stream: FrameStream
   private var phase = Phase.stranger(timeout: nil)
+  private var isOfSameBuild = false
   private var running: [UInt64: RequestContext] = [:]
   /// Requests that wait for admission, oldest first. Some have stopped waiting.
   private var queued = Deque<(since: UInt64, waiter: AdmissionQueue.Waiter)>()
@@ -122,6 +123,7 @@ final class AcceptedLink: @unchecked Sendable {
       let reason = "its greeting is outdated; it connects again, or ends if its data directory is an older copy"
       return refuse(Introduction.olderCopy, because: reason, known.encoded())
     }
+    isOfSameBuild = core.isOfSameBuild(introduction)
     phase = .ready(introduction.identity, core.meter(of: introduction.identity.node))
     stream.admitPayloads(upTo: core.settings.payloadBytesMax)
     let own = core.introduction(to: peer.node)
@@ -158,14 +160,14 @@ final class AcceptedLink: @unchecked Sendable {
   private func repeatByChance(_ frame: Frame, from node: NodeID) {
     guard core.settings.repeatsOneIn > 0, core.runtime.random.below(core.settings.repeatsOneIn) == 0 else { return }
     let random = core.runtime.random
-    core.loop.schedule(after: random.below(8_000_000_000 >> random.below(16))) { [core] in
+    core.loop.schedule(after: random.below(8_000_000_000 >> random.below(16))) { [core, isOfSameBuild] in
       guard frame.kind == .request else {
         core.handlers.post(frame.selector)?.deliver(from: node, frame.payload)
         return
       }
       core.runtime.faults.probe("a request is repeated")
       let left = min(frame.argument, 60_000_000_000)
-      let context = RequestContext(deadlineNanoseconds: core.now + left)
+      let context = RequestContext(deadlineNanoseconds: core.now + left, isFromSameBuild: isOfSameBuild)
       let timeout = core.loop.schedule(after: left) { context.cancel() }
       core.handlers.request(frame.selector)?.run(from: node, frame.payload, context: context) { _ in
         timeout.cancel()
@@ -218,7 +220,7 @@ final class AcceptedLink: @unchecked Sendable {
 
   private func register(_ request: Frame) -> RequestContext {
     let (deadline, overflow) = core.now.addingReportingOverflow(request.argument)
-    let context = RequestContext(deadlineNanoseconds: overflow ? .max : deadline)
+    let context = RequestContext(deadlineNanoseconds: overflow ? .max : deadline, isFromSameBuild: isOfSameBuild)
     running[request.id] = context
     return context
   }
@@ -229,7 +231,9 @@ final class AcceptedLink: @unchecked Sendable {
   ) {
     // Only here: a request that was refused never runs.
     defer { repeatByChance(frame, from: node) }
-    if let answer = handler.answerAtOnce(from: node, frame.payload), answer.count <= core.settings.payloadBytesMax {
+    if isOfSameBuild, let answer = handler.answerAtOnce(from: node, frame.payload),
+      answer.count <= core.settings.payloadBytesMax
+    {
       span?.end()
       if let queued { return finished(frame.id, queued, .answer(answer)) }
       return respond(frame.id, .answer, answer)

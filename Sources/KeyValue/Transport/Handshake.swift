@@ -46,6 +46,7 @@ package struct Introduction: Hashable, Sendable {
     writer.write(address)
     writer.writeFixed(progress)
     writer.write(versions)
+    if !versions.build.isEmpty { writer.write(versions.build) }
     return writer.bytes
   }
 
@@ -71,6 +72,8 @@ package struct Introduction: Hashable, Sendable {
     progress = try reader.readFixed()
     // An earlier protocol ends here. Its sender is still told why it is refused.
     if newest >= 3 { versions = try reader.readNodeVersions() }
+    // The last release names no build.
+    if newest >= 3, !reader.isAtEnd { versions.build = try reader.readString() }
     oldestVersion = oldest
     newestVersion = newest
   }

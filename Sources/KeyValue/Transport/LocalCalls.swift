@@ -18,7 +18,7 @@ final class LocalCalls: @unchecked Sendable {
     guard let handler = core.handlers.request(call.service) else {
       return call.finish(.failure(.refused(reason: "there is no service \(call.service)")))
     }
-    let context = RequestContext(deadlineNanoseconds: call.deadlineNanoseconds)
+    let context = RequestContext(deadlineNanoseconds: call.deadlineNanoseconds, isFromSameBuild: true)
     let id = nextID
     nextID += 1
     call.id = id

@@ -5,13 +5,18 @@ import Keys
 package struct NodeVersions: Hashable, Sendable {
   /// The program's version, for operators.
   package var release: String
+  /// Names the program's release and commit. Shipped work travels only between nodes that have the same text here.
+  package var build: String
   /// The cluster versions at which the program can run.
   package var known: ClosedRange<UInt32>
   /// The cluster version, as far as the node has heard.
   package var current: UInt32
 
-  package init(release: String = "", known: ClosedRange<UInt32> = ClusterVersion.known, current: UInt32? = nil) {
+  package init(
+    release: String = "", build: String = "", known: ClosedRange<UInt32> = ClusterVersion.known, current: UInt32? = nil
+  ) {
     self.release = release
+    self.build = build
     self.known = known
     self.current = current ?? known.lowerBound
   }

@@ -16,6 +16,8 @@ final class OutgoingCall: @unchecked Sendable {
   var kind = Frame.Kind.request
   /// Nil for a call that waits in no admission queue.
   var origin: CallOrigin?
+  /// Whether only a node of this build can read the payload.
+  var needsSameBuild = false
   /// Numbers the calls of one link; 0 before it has one.
   var id: UInt64 = 0
   /// How often the stream had flushed when the call's frame was written; nil before that.

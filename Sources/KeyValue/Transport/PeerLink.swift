@@ -30,6 +30,8 @@ final class PeerLink: @unchecked Sendable {
   private let meter: PeerMeter
 
   private var phase = Phase.away(retry: nil)
+  /// Of the node at the other end of the present connection.
+  private var isOfSameBuild = false
   private var attempts: UInt64 = 0
   /// Attempts that failed since the peer last answered a ping.
   private var failures = 0
@@ -203,6 +205,7 @@ final class PeerLink: @unchecked Sendable {
         return stream.close(because: "refused: its greeting is outdated")
       }
       meter.update { $0.versions = introduction.versions }
+      isOfSameBuild = core.isOfSameBuild(introduction)
       ready(stream, introduction.identity)
     case .refusal where frame.selector == Introduction.olderCopy:
       stream.close(because: "\(node) refused this node's greeting as outdated")
@@ -374,6 +377,7 @@ final class PeerLink: @unchecked Sendable {
     case .ready(let stream):
       guard stream.backlogBytes < core.settings.queuedBytesMax else { return call.finish(.failure(.congested)) }
       write(call, on: stream)
+      if call.isFinished { return }
     }
     watch(call)
   }
@@ -398,6 +402,7 @@ final class PeerLink: @unchecked Sendable {
   }
 
   private func write(_ call: OutgoingCall, on stream: FrameStream) {
+    if call.needsSameBuild, !isOfSameBuild { return call.finish(.failure(.otherBuild)) }
     let now = core.now
     let left = call.deadlineNanoseconds > now ? call.deadlineNanoseconds - now : 0
     call.id = (call.origin ?? .unknown).callID(nextCallID)

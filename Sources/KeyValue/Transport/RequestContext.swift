@@ -10,9 +10,12 @@ package final class RequestContext: Sendable {
 
   /// On this node's monotonic clock. After it nobody waits for the answer.
   package let deadlineNanoseconds: UInt64
+  /// Whether the caller runs this node's build, and so may ship work to it.
+  package let isFromSameBuild: Bool
   private let state = Mutex(State())
 
-  init(deadlineNanoseconds: UInt64) {
+  init(deadlineNanoseconds: UInt64, isFromSameBuild: Bool) {
+    self.isFromSameBuild = isFromSameBuild
     self.deadlineNanoseconds = deadlineNanoseconds
   }
 

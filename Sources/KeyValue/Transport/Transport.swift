@@ -174,9 +174,11 @@ package final class Transport: @unchecked Sendable {
 
   /// Sends a request and waits for its answer. A cancellation of the task reaches the handler.
   /// - Parameter origin: for a service whose requests wait for admission.
+  /// - Parameter needsSameBuild: the call then fails with `otherBuild` in the place of going to a node of another one.
   /// - Parameter isObsolete: asked again and again while the link lags; true ends the call as timed out.
   package func call(
     _ service: UInt8, _ payload: [UInt8], to node: NodeID, timeoutNanoseconds: UInt64, origin: CallOrigin? = nil,
+    needsSameBuild: Bool = false,
     isObsolete: (@Sendable () async -> Bool)? = nil
   ) async throws(TransportError) -> [UInt8] {
     guard payload.count <= core.settings.payloadBytesMax else {
@@ -188,6 +190,7 @@ package final class Transport: @unchecked Sendable {
       node: node, service: service, payload: payload, deadlineNanoseconds: overflow ? .max : deadline,
       isObsolete: isObsolete)
     call.origin = origin
+    call.needsSameBuild = needsSameBuild
     let span = core.settings.tracing?.clientSpan(of: service, at: node.rawValue)
     if let span { add(span.context, to: call) }
     let answer = await withTaskCancellationHandler {
@@ -231,7 +234,7 @@ package final class Transport: @unchecked Sendable {
   }
 
   /// Answers the requests of a service, on the given loop.
-  /// - Parameter atOnce: asked first by requests of other nodes: an answer that is there needs no task.
+  /// - Parameter atOnce: asked first by requests of other nodes of this build: an answer that is there needs no task.
   package func handle(
     _ service: UInt8, on loop: any Loop, atOnce: RequestHandlerAtOnce? = nil, _ handler: @escaping RequestHandler
   ) {

@@ -87,6 +87,8 @@ final class TransportCore: @unchecked Sendable {
     return own.obstacle(beside: theirs).map { "node \(identity.node.rawValue) \($0)" }
   }
 
+  func isOfSameBuild(_ introduction: Introduction) -> Bool { introduction.versions.build == versions().build }
+
   /// What this node says of itself to another one.
   func introduction(to node: NodeID) -> Introduction {
     var introduction = Introduction(identity: identity, recipient: node, address: address, progress: folders.own())

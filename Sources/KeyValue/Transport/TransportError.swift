@@ -20,6 +20,9 @@ package enum TransportError: Error, Hashable, Sendable, CustomStringConvertible 
   /// The calling task was cancelled. The request may have run.
   case cancelled
 
+  /// The request needs a node of this build, and was not sent.
+  package static let otherBuild = TransportError.refused(reason: "the node runs another build")
+
   package var description: String {
     switch self {
     case .unreachable(let node): "\(node) cannot be reached"

@@ -76,10 +76,11 @@ package final class ApusNode: Sendable {
   /// Starts a node of this process.
   /// - Parameter absoluteDataDirectory: where its data is; the directory is made if it does not exist.
   /// - Parameter keys: of that directory; nil for a plain one.
+  /// - Parameter build: what `apus --version` prints.
   /// - Throws: `NodeStartError` and `ConfigurationError` with what to do; anything else with what happened.
   package static func start(
     _ configuration: NodeConfiguration, absoluteDataDirectory: String, keys: DirectoryKeys?, logger: Logger,
-    log: NodeLog,
+    log: NodeLog, build: String,
     sourceLink: @escaping @Sendable (_ connection: [String: String], Runtime) -> any SourceLink
   ) async throws -> ApusNode {
     guard let cluster = configuration.clusterID else { throw ConfigurationError("cluster is not an id") }
@@ -108,6 +109,7 @@ package final class ApusNode: Sendable {
       zone: configuration.zone, dataDirectory: absoluteDataDirectory, listen: rpc,
       advertise: advertised.rpc, sqlAddress: advertised.sql, httpAddress: advertised.http, members: members)
     (core.release, core.versions) = (ApusVersion.text, ApusVersion.clusterVersions)
+    core.build = build
     if core.versions != ClusterVersion.known {
       logger.warning("APUS_PRETEND_VERSION is set: after a finalize, the node starts only with it")
     }

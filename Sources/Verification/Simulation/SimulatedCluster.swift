@@ -97,6 +97,8 @@ package final class SimulatedCluster {
   package var loops: (_ node: Int) -> Int = { _ in 1 }
   /// The cluster versions that a node knows when it starts next, if it runs another release than this one.
   package var versions: [Int: ClosedRange<UInt32>] = [:]
+  /// The build that a node runs when it starts next, if that differs from the others'.
+  package var builds: [Int: String] = [:]
   /// Whether nodes that start run jobs and the expiry of rows.
   package var runsJobs = false
 
@@ -121,6 +123,7 @@ package final class SimulatedCluster {
       sqlAddress: Address(host: "node\(node)", port: 5433), httpAddress: Address(host: "node\(node)", port: 8433),
       members: members)
     configuration.versions = versions[node] ?? configuration.versions
+    configuration.build = builds[node] ?? ""
     configuration.queueLengthMax = queueLengthMax
     configuration.reserveBytes = 256 << 10
     configuration.folderRecordNanoseconds = 200_000_000

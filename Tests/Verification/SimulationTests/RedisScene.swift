@@ -12,7 +12,8 @@ struct RedisScene {
   let cluster = SimulatedCluster(seed: 47, size: 3)
 
   /// - Parameter regions: of the nodes, in their order.
-  init(regions: [String] = [], hashesTags: Bool = true) throws {
+  init(regions: [String] = [], hashesTags: Bool = true, builds: [Int: String] = [:]) throws {
+    cluster.builds = builds
     for (node, region) in zip(cluster.members, regions) { cluster.regions[node] = region }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()

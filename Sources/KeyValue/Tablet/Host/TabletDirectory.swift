@@ -63,8 +63,9 @@ package struct TabletDirectory: Sendable {
         logger.warning("a frame of Raft messages cannot be read", metadata: ["error": "\(error)"])
       }
     }
-    transport.handle(NodeService.mutate.rawValue, on: loop) { origin, bytes, _ in
-      let request = try MutateRequest(decoding: bytes, programs: self.programs.state.withLock { $0.decoder })
+    transport.handle(NodeService.mutate.rawValue, on: loop) { origin, bytes, context in
+      let programs = context.isFromSameBuild ? self.programs.state.withLock { $0.decoder } : nil
+      let request = try MutateRequest(decoding: bytes, programs: programs)
       let answer = await self.host(of: request.tablet).mutate(request, from: origin)
       return answer.encoded { $0.write($1) }
     }

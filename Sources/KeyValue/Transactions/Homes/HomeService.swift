@@ -31,7 +31,8 @@ final class HomeService: Sendable {
 
   func serve(through gateway: Gateway) {
     let router = gateway.router
-    router.transport.handle(NodeService.homeStatement.rawValue, on: router.loop) { _, bytes, _ in
+    router.transport.handle(NodeService.homeStatement.rawValue, on: router.loop) { _, bytes, context in
+      guard context.isFromSameBuild else { return TabletAnswer<Void>.moved.encoded { _, _ in } }
       let loan = try Loan(decoding: bytes)
       let loop = router.tablets.host(of: loan.tablet).loop
       let answer = await withTaskExecutorPreference(loop) { await self.answer(loan, through: gateway) }

@@ -102,7 +102,7 @@ struct Lending {
     // The search for deadlocks has to be able to end it.
     let task = Task.immediate(executorPreference: executor) {
       [router, home, id = tablet.id, bytes = loan.encoded(), timeoutNanoseconds] in
-      await router.remote(home, leading: id, .homeStatement, bytes, timeout: timeoutNanoseconds) {
+      await router.remote(home, leading: id, .homeStatement, bytes, timeout: timeoutNanoseconds, isShipped: true) {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try LoanReturn(from: &reader) }
       }
     }
