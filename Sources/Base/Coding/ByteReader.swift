@@ -54,6 +54,17 @@ public struct ByteReader: Sendable {
     }
   }
 
+  /// A varint that fits a narrower type.
+  @inlinable public mutating func readNarrow<T: FixedWidthInteger>() throws(CodingError) -> T {
+    guard let value = T(exactly: try readVarint()) else { throw .malformed(what: "integer") }
+    return value
+  }
+
+  /// - Throws: `malformed` unless the next byte is the version this node writes.
+  @inlinable public mutating func readFormat(_ expected: UInt8, of what: String) throws(CodingError) {
+    guard try readByte() == expected else { throw .malformed(what: "format version of \(what)") }
+  }
+
   /// A count of things that take at least `minimumSize` bytes each: refused where the input could not hold them,
   /// so a hostile count never allocates.
   @inlinable public mutating func readCount(minimumSize: Int = 1) throws(CodingError) -> Int {

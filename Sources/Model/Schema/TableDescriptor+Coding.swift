@@ -8,13 +8,6 @@ package enum SchemaFormat {
   package static let version = Format.descriptor.version
 }
 
-extension ByteReader {
-  /// - Throws: `malformed` unless the next byte is the version this node writes.
-  package mutating func readFormat(_ expected: UInt8, of what: String) throws(CodingError) {
-    guard try readByte() == expected else { throw .malformed(what: "format version of \(what)") }
-  }
-}
-
 extension ByteWriter {
   package mutating func write(_ table: TableDescriptor) {
     write(SchemaFormat.version)
@@ -216,12 +209,6 @@ extension ByteReader {
     let storage = StorageID(table: try readNarrow(), index: try readNarrow())
     guard storage.table < 0xff00_0000 else { throw .malformed(what: "storage id") }
     return storage
-  }
-
-  /// A varint that fits a narrower type.
-  @inlinable public mutating func readNarrow<T: FixedWidthInteger>() throws(CodingError) -> T {
-    guard let value = T(exactly: try readVarint()) else { throw .malformed(what: "integer") }
-    return value
   }
 
   package mutating func readColumnDescriptor() throws(CodingError) -> ColumnDescriptor {
