@@ -31,6 +31,12 @@ extension Coded {
 extension ByteWriter {
   /// An overload for the value's own type wins over this one, also for a literal.
   @_disfavoredOverload @inlinable public mutating func write(_ value: some Coded) { value.write(to: &self) }
+
+  /// A case of an enum: its tag, then its payload.
+  @inlinable public mutating func write<each Value: Coded>(tag: UInt8, _ payload: repeat each Value) {
+    write(tag)
+    repeat (each payload).write(to: &self)
+  }
 }
 
 extension ByteReader {

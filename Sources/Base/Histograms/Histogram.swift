@@ -56,13 +56,13 @@ package struct Histogram: Hashable, Sendable {
     return result
   }
 
-  package func write(to writer: inout ByteWriter) {
-    for count in counts { writer.writeVarint(count) }
-    writer.writeVarint(sumNanoseconds)
-  }
+}
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    for bucket in counts.indices { counts[bucket] = try reader.readVarint() }
-    sumNanoseconds = try reader.readVarint()
+extension Histogram: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    for bucket in counts.indices { try coder.field(&counts[bucket]) }
+    try coder.field(&sumNanoseconds)
   }
 }

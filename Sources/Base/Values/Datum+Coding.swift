@@ -1,4 +1,4 @@
-package import Coding
+public import Coding
 
 // Values as stored in logs, rows and messages between nodes: a tag byte, then the body. Example: `.int4(-2)` is
 // `04 03` (tag 4, zigzag varint 3); `.text("é")` is `09 02 c3 a9`.
@@ -115,6 +115,15 @@ extension ByteWriter {
     if let position = error.position { writeSigned(Int64(position)) }
     if let partition = error.partition { writeSigned(Int64(partition)) }
     for field in error.optionalTexts { writeOptional(field) { $0.write($1) } }
+  }
+
+  package mutating func write(_ squares: SumOfSquares) { write(squares.total) }
+
+  package mutating func write(_ collation: Collation.Definition) {
+    writeVarint(UInt64(collation.oid))
+    writeOptional(collation.locale) { $0.write($1) }
+    write(collation.isDeterministic)
+    write(collation.version)
   }
 }
 
@@ -314,18 +323,32 @@ extension ByteReader {
     }
     if numbers & 1 != 0 { error.position = Int(try readSigned()) }
     if numbers & 2 != 0 { error.partition = Int16(clamping: try readSigned()) }
-    func text() throws(CodingError) -> String? {
-      try readOptional { reader throws(CodingError) in try reader.readString() }
-    }
-    error.detail = try text()
-    error.hint = try text()
-    error.schema = try text()
-    error.table = try text()
-    error.column = try text()
-    error.dataType = try text()
-    error.constraint = try text()
-    error.context = try text()
+    error.detail = try read()
+    error.hint = try read()
+    error.schema = try read()
+    error.table = try read()
+    error.column = try read()
+    error.dataType = try read()
+    error.constraint = try read()
+    error.context = try read()
     return error
+  }
+
+  /// The sum of very many squares has a few digits more than each.
+  package mutating func readNumericBeyondLimits() throws(CodingError) -> Numeric { try readNumeric(limitFactor: 3) }
+
+  package mutating func readSumOfSquares() throws(CodingError) -> SumOfSquares {
+    var squares = SumOfSquares()
+    squares.total = try readNumericBeyondLimits()
+    return squares
+  }
+
+  package mutating func readCollation() throws(CodingError) -> Collation.Definition {
+    guard let oid = UInt32(exactly: try readVarint()) else { throw .malformed(what: "collation") }
+    return Collation.Definition(
+      oid: renumbering?.id(oid) ?? oid,
+      locale: try readOptional { reader throws(CodingError) in try reader.readString() },
+      isDeterministic: try readBool(), version: try readString())
   }
 }
 
@@ -355,4 +378,24 @@ extension Datum {
       return first.bytes == second.bytes
     }
   }
+}
+
+extension Datum: Coded {
+  public init(from reader: inout ByteReader) throws(CodingError) { self = try reader.readDatum() }
+  public func write(to writer: inout ByteWriter) { writer.write(self) }
+}
+
+extension TypeKind: Coded {
+  public init(from reader: inout ByteReader) throws(CodingError) { self = try reader.readTypeKind() }
+  public func write(to writer: inout ByteWriter) { writer.write(self) }
+}
+
+extension SQLType: Coded {
+  public init(from reader: inout ByteReader) throws(CodingError) { self = try reader.readSQLType() }
+  public func write(to writer: inout ByteWriter) { writer.write(self) }
+}
+
+extension SQLError: Coded {
+  public init(from reader: inout ByteReader) throws(CodingError) { self = try reader.readSQLError() }
+  public func write(to writer: inout ByteWriter) { writer.write(self) }
 }

@@ -1,5 +1,3 @@
-package import Coding
-
 /// A row as a value: `ROW(1, 'a')`, or a table's name where a value is wanted, or a value of a composite type. It knows its fields.
 public final class RecordValue: Sendable {
   public struct Field: Hashable, Sendable {
@@ -77,31 +75,5 @@ extension [UInt8] {
       append(byte)
     }
     append(UInt8(ascii: "\""))
-  }
-}
-
-extension ByteWriter {
-  /// Name, type and value of each field.
-  package mutating func write(_ record: RecordValue) {
-    writeCount(record.fields.count)
-    for (value, field) in zip(record.values, record.fields) {
-      write(field.name)
-      write(field.type)
-      write(value)
-    }
-  }
-}
-
-extension ByteReader {
-  /// - Parameter depth: how many records this one lies in.
-  /// - Throws: `malformed` for what `write` never produces.
-  package mutating func readRecordValue(depth: Int) throws(CodingError) -> RecordValue {
-    guard depth < RecordValue.depthMax else { throw .malformed(what: "depth of a record") }
-    var (fields, values): ([RecordValue.Field], [Datum]) = ([], [])
-    for _ in 0..<(try readCount(minimumSize: 3)) {
-      fields.append(RecordValue.Field(name: try readString(), type: try readSQLType()))
-      values.append(try readDatum(depth: depth + 1))
-    }
-    return RecordValue(values, fields: fields)
   }
 }

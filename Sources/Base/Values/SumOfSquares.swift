@@ -1,8 +1,6 @@
-package import Coding
-
 /// Σx² of decimals, exact: it may have twice as many digits as a `numeric`, before the point and behind it.
 package struct SumOfSquares: Sendable {
-  fileprivate var total = Numeric.zero
+  var total = Numeric.zero
 
   package init() {}
 
@@ -38,20 +36,5 @@ extension Numeric {
       return self + other
     }
     return Numeric(uncheckedDigits: x + y)
-  }
-}
-
-extension ByteWriter {
-  package mutating func write(_ squares: SumOfSquares) { write(squares.total) }
-}
-
-extension ByteReader {
-  /// The sum of very many squares has a few digits more than each.
-  package mutating func readNumericBeyondLimits() throws(CodingError) -> Numeric { try readNumeric(limitFactor: 3) }
-
-  package mutating func readSumOfSquares() throws(CodingError) -> SumOfSquares {
-    var squares = SumOfSquares()
-    squares.total = try readNumericBeyondLimits()
-    return squares
   }
 }

@@ -105,7 +105,7 @@ extension ByteWriter {
       write(UInt8(3))
       writeVarint(task.catalogVersion)
       writeArray(task.relations) { $0.write($1) }
-      write(task.ids) { $0.writeVarint(UInt64($1.rawValue)) }
+      write(task.ids)
       writeArray(task.ranges) { $0.write($1) }
       switch task.source {
       case .cluster(let time):
@@ -142,7 +142,7 @@ extension ByteReader {
         LoadTask(
           catalogVersion: try readVarint(),
           relations: try readArray { reader throws(CodingError) in try reader.readTableDescriptor() },
-          ids: try readByTable { reader throws(CodingError) in try reader.readTableID() }, ranges: try readKeyRanges(),
+          ids: try read(), ranges: try readKeyRanges(),
           source: try readBool()
             ? .files(try BackupAccess(json: try readBytes()), try FileSet(from: &self))
             : .cluster(HybridTime(rawValue: try readFixed()))))

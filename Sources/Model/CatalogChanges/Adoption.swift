@@ -23,7 +23,7 @@ package struct Adoption: Sendable {
 }
 
 /// What the catalog keeps for backups and standbys, as bytes that only their service reads. A change of one is no new version of the catalog.
-package enum BackupNote: UInt8, Sendable {
+package enum BackupNote: UInt8, Coded, Sendable {
   case schedule = 1
   case status = 2
   /// The source of a standby, with its secrets.
@@ -41,53 +41,21 @@ package enum BackupNote: UInt8, Sendable {
 extension TableDescriptor {
   /// The same object with other ids, its own and those that it refers to.
   package func renumbered(by renumbering: Renumbering) throws(CodingError) -> TableDescriptor {
-    var writer = ByteWriter()
-    writer.write(self)
-    var reader = ByteReader(writer.bytes)
-    reader.renumbering = renumbering
-    return try reader.readTableDescriptor()
+    try TableDescriptor(decodingStartOf: encoded(), renumbering: renumbering)
   }
 }
 
-extension ByteWriter {
-  package mutating func write<Value>(_ values: [TableID: Value], _ body: (inout ByteWriter, Value) -> Void) {
-    writeArray(values.sorted { $0.key < $1.key }) { writer, entry in
-      writer.writeVarint(UInt64(entry.key.rawValue))
-      body(&writer, entry.value)
-    }
-  }
+extension Adoption: Record {
+  package static var blank: Self { Self() }
 
-  mutating func write(_ adoption: Adoption) {
-    writeArray(adoption.objects) { $0.write($1) }
-    writeArray(adoption.tablespaces) { $0.write($1) }
-    write(adoption.known) { $0.writeVarint(UInt64($1.rawValue)) }
-    write(adoption.positions) { $0.write($1) }
-    write(adoption.splits) { $0.writeArray($1) { $0.write($1) } }
-    write(adoption.defersPlacement)
-    writeArray(adoption.linked) { $0.write($1) }
-  }
-}
-
-extension ByteReader {
-  package mutating func readByTable<Value>(
-    _ body: (inout ByteReader) throws(CodingError) -> Value
-  ) throws(CodingError) -> [TableID: Value] {
-    let entries = try readArray { reader throws(CodingError) in (try reader.readTableID(), try body(&reader)) }
-    return Dictionary(entries) { _, last in last }
-  }
-
-  mutating func readAdoption() throws(CodingError) -> Adoption {
-    var adoption = Adoption()
-    adoption.objects = try readArray { reader throws(CodingError) in try reader.readTableDescriptor() }
-    adoption.tablespaces = try readArray { reader throws(CodingError) in try reader.readTablespaceDescriptor() }
-    adoption.known = try readByTable { reader throws(CodingError) in try reader.readTableID() }
-    adoption.positions = try readByTable { reader throws(CodingError) in try reader.readSequencePosition() }
-    adoption.splits = try readByTable { reader throws(CodingError) in
-      try reader.readArray { reader throws(CodingError) in try reader.readBytes() }
-    }
-    adoption.defersPlacement = try readBool()
-    adoption.linked = try readArray { reader throws(CodingError) in try reader.readKeyRange() }
-    return adoption
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&objects)
+    try coder.field(&tablespaces)
+    try coder.field(&known)
+    try coder.field(&positions)
+    try coder.field(&splits)
+    try coder.field(&defersPlacement)
+    try coder.field(&linked)
   }
 }
 

@@ -25,16 +25,16 @@ package struct ChannelMessage: Hashable, Sendable {
     Array(database.utf8) + [0] + channel.utf8
   }
 
-  package func write(to writer: inout ByteWriter) {
-    for text in [database, channel, payload] { writer.write(text) }
-    writer.writeVarint(UInt64(UInt32(bitPattern: processID)))
-  }
+}
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    database = try reader.readString()
-    channel = try reader.readString()
-    payload = try reader.readString()
-    processID = Int32(bitPattern: try reader.readNarrow())
+extension ChannelMessage: Record {
+  package static var blank: Self { Self(database: "", channel: "", payload: "", processID: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&database)
+    try coder.field(&channel)
+    try coder.field(&payload)
+    try coder.processID(&processID)
   }
 }
 

@@ -1,77 +1,80 @@
 import Coding
 import Keys
+import PlacementRules
 import Schema
 
-extension ByteWriter {
-  package mutating func write(_ status: ClusterStatus) {
-    write(OperationsFormat.version)
-    writeArray(status.nodes) { $0.write($1) }
-    writeArray(status.tablets) { $0.write($1) }
-    write(status.cluster)
-  }
+extension ClusterStatus: Record {
+  package static var blank: Self { Self(nodes: [], tablets: [], cluster: "") }
 
-  package mutating func write(_ status: NodeStatus) {
-    write(OperationsFormat.version)
-    write(status.node)
-    write(status.isLive)
-    writeVarint(status.silentMicroseconds)
-    writeCount(status.leaderCount)
-    writeCount(status.replicaCount)
-    writeVarint(status.catalogVersion)
-    writeCount(status.damagedCount)
-    write(status.load)
-  }
-
-  package mutating func write(_ status: TabletStatus) {
-    write(OperationsFormat.version)
-    write(status.tablet)
-    writeOptional(status.leader) { $0.writeVarint(UInt64($1.rawValue)) }
-    writeVarint(status.term)
-    writeVarint(status.commitIndex)
-    writeArray(status.matchIndexes.sorted { $0.key < $1.key }) { writer, match in
-      writer.writeVarint(UInt64(match.key.rawValue))
-      writer.writeVarint(match.value)
-    }
-    writeVarint(status.sizeBytes)
-    write(status.load)
-    writeArray(status.copies.sorted { $0.key < $1.key }) { writer, copy in
-      writer.writeVarint(UInt64(copy.key.rawValue))
-      copy.value.write(to: &writer)
-    }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(OperationsFormat.version, of: "cluster status")
+    try coder.field(&nodes)
+    try coder.field(&tablets)
+    try coder.field(&cluster)
   }
 }
 
-extension ByteReader {
-  package mutating func readClusterStatus() throws(CodingError) -> ClusterStatus {
-    try readFormat(OperationsFormat.version, of: "cluster status")
-    return ClusterStatus(
-      nodes: try readArray { reader throws(CodingError) in try reader.readNodeStatus() },
-      tablets: try readArray { reader throws(CodingError) in try reader.readTabletStatus() },
-      cluster: try readString())
+extension NodeStatus: Record {
+  package static var blank: Self {
+    Self(
+      node: .blank, isLive: false, silentMicroseconds: 0, leaderCount: 0, replicaCount: 0, catalogVersion: 0,
+      damagedCount: 0, load: .blank)
   }
 
-  package mutating func readNodeStatus() throws(CodingError) -> NodeStatus {
-    try readFormat(OperationsFormat.version, of: "node status")
-    return NodeStatus(
-      node: try readNodeDescriptor(), isLive: try readBool(), silentMicroseconds: try readVarint(),
-      leaderCount: try readNarrow(), replicaCount: try readNarrow(), catalogVersion: try readVarint(),
-      damagedCount: try readNarrow(), load: try readNodeLoad())
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(OperationsFormat.version, of: "node status")
+    try coder.field(&node)
+    try coder.field(&isLive)
+    try coder.field(&silentMicroseconds)
+    try coder.field(&leaderCount)
+    try coder.field(&replicaCount)
+    try coder.field(&catalogVersion)
+    try coder.field(&damagedCount)
+    try coder.field(&load)
+  }
+}
+
+extension TabletStatus: Record {
+  package static var blank: Self {
+    Self(tablet: .blank, leader: nil, term: 0, commitIndex: 0, matchIndexes: [:], sizeBytes: 0)
   }
 
-  package mutating func readTabletStatus() throws(CodingError) -> TabletStatus {
-    try readFormat(OperationsFormat.version, of: "tablet status")
-    var status = TabletStatus(
-      tablet: try readTabletDescriptor(),
-      leader: try readOptional { reader throws(CodingError) in NodeID(try reader.readNarrow()) },
-      term: try readVarint(), commitIndex: try readVarint(), matchIndexes: [:], sizeBytes: 0)
-    for _ in 0..<(try readCount(minimumSize: 2)) {
-      status.matchIndexes[NodeID(try readNarrow())] = try readVarint()
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(OperationsFormat.version, of: "tablet status")
+    try coder.field(&tablet)
+    try coder.field(&leader)
+    try coder.field(&term)
+    try coder.field(&commitIndex)
+    try coder.field(&matchIndexes)
+    try coder.field(&sizeBytes)
+    try coder.field(&load)
+    try coder.field(&copies)
+  }
+}
+
+extension NodeLoad: Record {
+  package static var blank: Self { Self(machine: "", busyPercent: 0, idlePercent: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&machine)
+    try coder.field(&busyPercent)
+    try coder.field(&idlePercent)
+  }
+}
+
+extension TabletLoad: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&requestsPerSecond)
+    try coder.field(&busyPercent)
+    try coder.field(&isOverloaded)
+    try coder.field(&isRegional)
+    try coder.optional(&mainOrigin, blank: NodeID(0)) { coder, node throws(CodingError) in
+      var number = node.rawValue
+      try coder.fixed(&number)
+      node = NodeID(number)
     }
-    status.sizeBytes = try readVarint()
-    status.load = try readTabletLoad()
-    for _ in 0..<(try readCount(minimumSize: 4)) {
-      status.copies[NodeID(try readNarrow())] = try CopyProgress(from: &self)
-    }
-    return status
+    try coder.field(&splitKey)
   }
 }

@@ -20,15 +20,14 @@ package struct CopyProgress: Hashable, Sendable {
     return left * Double(elapsedMicroseconds) / 1e6
   }
 
-  package func write(to writer: inout ByteWriter) {
-    writer.writeVarint(copiedBytes)
-    writer.writeVarint(totalBytes)
-    writer.writeVarint(elapsedMicroseconds)
-  }
+}
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    copiedBytes = try reader.readVarint()
-    totalBytes = try reader.readVarint()
-    elapsedMicroseconds = try reader.readVarint()
+extension CopyProgress: Record {
+  package static var blank: Self { Self(copiedBytes: 0, totalBytes: 0, elapsedMicroseconds: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&copiedBytes)
+    try coder.field(&totalBytes)
+    try coder.field(&elapsedMicroseconds)
   }
 }

@@ -1,4 +1,3 @@
-import Coding
 import Expressions
 import Keys
 import Schema
@@ -38,18 +37,6 @@ package struct PlanArguments: Sendable {
     self.init(parameters: read.context.parameters, session: withSession ? read.context.session : nil)
   }
 
-  package func write(to writer: inout ByteWriter) {
-    writer.writeArray(parameters) { $0.write($1) }
-    writer.writeOptional(session) { $0.write(Expression.inSession($1, .constant(.null, .boolean))) }
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    parameters = try reader.readArray { reader throws(CodingError) in try reader.readDatum() }
-    session = try reader.readOptional { reader throws(CodingError) in
-      guard case .inSession(let session, _) = try reader.readExpression() else { throw .malformed(what: "session") }
-      return session
-    }
-  }
 }
 
 extension LeaderRead {

@@ -80,12 +80,26 @@ extension ByteWriter {
       writer.writeOptional(change.new) { $0.write([$1]) }
     }
   }
+
+  /// In the order of the ids, so that equal dictionaries have equal bytes.
+  @inlinable public mutating func writeByTable<Value>(
+    _ values: [TableID: Value], _ write: (inout ByteWriter, Value) -> Void
+  ) {
+    writeCount(values.count)
+    if values.isEmpty { return }
+    var ids = Array(values.keys)
+    ids.sort()
+    for id in ids {
+      writeVarint(UInt64(id.rawValue))
+      if let value = values[id] { write(&self, value) }
+    }
+  }
 }
 
 extension ByteReader {
   package mutating func readTableMutation() throws(CodingError) -> TableMutation {
     try readFormat(OperationsFormat.version, of: "mutation")
-    let (table, version): (TableID, UInt32) = (try readTableID(), try readNarrow())
+    let (table, version): (TableID, UInt32) = (try TableID(from: &self), try readNarrow())
     var (first, session): (UInt8, SessionContext?) = (try readByte(), nil)
     if first == TableMutation.sessionMark {
       (session, first) = (try PlanArguments(from: &self).session, try readByte())
@@ -167,6 +181,18 @@ extension ByteReader {
       return row
     }
   }
+
+  @inlinable public mutating func readByTable<Value>(_ read: (inout ByteReader) throws(CodingError) -> Value)
+    throws(CodingError)
+    -> [TableID: Value]
+  {
+    var values: [TableID: Value] = [:]
+    for _ in 0..<(try readCount(minimumSize: 2)) {
+      let id = try TableID(from: &self)
+      values[id] = try read(&self)
+    }
+    return values
+  }
 }
 
 extension TableMutation {
@@ -180,4 +206,14 @@ extension TableMutation {
   fileprivate static let stepsMark: UInt8 = 7
   /// Comes behind the steps.
   fileprivate static let earlyRowsMark: UInt8 = 8
+}
+
+extension TableMutation: Coded {
+  package init(from reader: inout ByteReader) throws(CodingError) { self = try reader.readTableMutation() }
+  package func write(to writer: inout ByteWriter) { writer.write(self) }
+}
+
+extension MutationResult: Coded {
+  package init(from reader: inout ByteReader) throws(CodingError) { self = try reader.readMutationResult() }
+  package func write(to writer: inout ByteWriter) { writer.write(self) }
 }

@@ -22,26 +22,24 @@ package struct QueryPart: Sendable {
     self.hashes = hashes
   }
 
-  package func write(to writer: inout ByteWriter) {
-    writer.write(plan)
-    arguments.write(to: &writer)
-    writer.writeCount(hashes.lowerBound)
-    writer.writeCount(hashes.upperBound)
-    writer.writeOptional(rowsMax) { $0.writeCount($1) }
-    writer.writeCount(memoryBytesMax)
-    writer.write(database)
+}
+
+extension QueryPart: Record {
+  package static var blank: Self {
+    Self(plan: [], arguments: PlanArguments(parameters: [], session: nil), hashes: 0..<0)
   }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    plan = try reader.readBytes()
-    arguments = try PlanArguments(from: &reader)
-    let lower: Int = try reader.readNarrow()
-    let upper: Int = try reader.readNarrow()
-    guard lower < upper, upper <= HashBound.count else { throw .malformed(what: "hashes of a query") }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&plan)
+    try coder.field(&arguments)
+    var (lower, upper) = (hashes.lowerBound, hashes.upperBound)
+    try coder.field(&lower)
+    try coder.field(&upper)
+    try coder.require(lower < upper && upper <= HashBound.count, "hashes of a query")
     hashes = lower..<upper
-    rowsMax = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
-    memoryBytesMax = try reader.readNarrow()
-    database = try reader.readString()
+    try coder.field(&rowsMax)
+    try coder.field(&memoryBytesMax)
+    try coder.field(&database)
   }
 }
 

@@ -32,29 +32,6 @@ package struct SessionStatus: Hashable, Sendable {
 
   package init(processID: Int32) { self.processID = processID }
 
-  package func write(to writer: inout ByteWriter) {
-    writer.writeVarint(UInt64(UInt32(bitPattern: processID)))
-    for text in [user, database, applicationName, state, query] { writer.write(text) }
-    writer.writeOptional(clientAddress) { $0.write($1) }
-    for time in [start, stateChange] { writer.writeVarint(time) }
-    for time in [transactionStart, queryStart] { writer.writeOptional(time) { $0.writeVarint($1) } }
-    writer.writeOptional(changedTable) { $0.writeVarint(UInt64($1)) }
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    processID = Int32(bitPattern: try reader.readNarrow())
-    user = try reader.readString()
-    database = try reader.readString()
-    applicationName = try reader.readString()
-    state = try reader.readString()
-    query = try reader.readString()
-    clientAddress = try reader.readOptional { reader throws(CodingError) in try reader.readString() }
-    start = try reader.readVarint()
-    stateChange = try reader.readVarint()
-    transactionStart = try reader.readOptional { reader throws(CodingError) in try reader.readVarint() }
-    queryStart = try reader.readOptional { reader throws(CodingError) in try reader.readVarint() }
-    changedTable = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
-  }
 }
 
 /// An advisory lock that a session holds or waits for.
@@ -76,55 +53,74 @@ package struct AdvisoryLock: Hashable, Sendable {
   }
 }
 
-extension ByteWriter {
-  package mutating func write(_ sessions: [SessionStatus]) {
-    writeArray(sessions) { $1.write(to: &$0) }
-    for session in sessions {
-      writeOptional(session.progress) { $1.write(to: &$0) }
-      writeOptional(session.isUpkeep ? 0 : session.clientPort) { $0.writeVarint(UInt64($1)) }
-      writeArray(session.advisoryLocks) { writer, lock in
-        writer.writeVarint(UInt64(lock.key.space))
-        writer.writeSigned(lock.key.number)
-        writer.write(lock.isShared)
-        writer.write(lock.isGranted)
-      }
-    }
-    for session in sessions {
-      writeArray(session.tableLocks) { writer, lock in
-        writer.writeVarint(UInt64(lock.table.rawValue))
-        writer.writeVarint(UInt64(lock.mode.rawValue))
-        writer.write(lock.isGranted)
-      }
-    }
-    guard sessions.contains(where: \.awaitsAdmission) else { return }
-    for session in sessions { write(session.awaitsAdmission) }
+extension AdvisoryLock: Record {
+  package static var blank: Self { Self(Key(space: 0, number: 0), isShared: false, isGranted: false) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&key.space)
+    try coder.field(&key.number)
+    try coder.field(&isShared)
+    try coder.field(&isGranted)
   }
 }
 
-extension ByteReader {
-  /// Reads to the end.
-  package mutating func readSessions() throws(CodingError) -> [SessionStatus] {
-    var sessions = try readArray(minimumSize: 12) { reader throws(CodingError) in try SessionStatus(from: &reader) }
-    for index in sessions.indices {
-      sessions[index].progress = try readOptional { reader throws(CodingError) in try WorkProgress(from: &reader) }
-      sessions[index].clientPort = try readOptional { reader throws(CodingError) in try reader.readNarrow() }
-      sessions[index].isUpkeep = sessions[index].clientPort == 0 && sessions[index].clientAddress == nil
-      if sessions[index].isUpkeep { sessions[index].clientPort = nil }
-      sessions[index].advisoryLocks = try readArray(minimumSize: 4) { reader throws(CodingError) in
-        let key = AdvisoryLock.Key(space: try reader.readNarrow(), number: try reader.readSigned())
-        return AdvisoryLock(key, isShared: try reader.readBool(), isGranted: try reader.readBool())
-      }
+/// The sessions of a node, as it sends them. Some fields follow the list, and the last one may be left out. So it takes the rest of the bytes.
+package struct SessionList: Record {
+  package var sessions: [SessionStatus]
+
+  package init(_ sessions: [SessionStatus]) { self.sessions = sessions }
+
+  package static var blank: Self { Self([]) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.array(&sessions, blank: SessionStatus(processID: 0), minimumSize: 12) {
+      coder, session throws(CodingError) in
+      try coder.processID(&session.processID)
+      try coder.field(&session.user)
+      try coder.field(&session.database)
+      try coder.field(&session.applicationName)
+      try coder.field(&session.state)
+      try coder.field(&session.query)
+      try coder.field(&session.clientAddress)
+      try coder.field(&session.start)
+      try coder.field(&session.stateChange)
+      try coder.field(&session.transactionStart)
+      try coder.field(&session.queryStart)
+      try coder.field(&session.changedTable)
     }
     for index in sessions.indices {
-      sessions[index].tableLocks = try readArray(minimumSize: 3) { reader throws(CodingError) in
-        let table = TableID(try reader.readNarrow())
-        guard let mode = TableLock.Mode(rawValue: try reader.readNarrow()) else { throw .malformed(what: "lock mode") }
-        return TableLock(table, mode, isGranted: try reader.readBool())
-      }
+      try coder.field(&sessions[index].progress)
+      var port = sessions[index].isUpkeep ? 0 : sessions[index].clientPort
+      try coder.field(&port)
+      sessions[index].isUpkeep = port == 0 && sessions[index].clientAddress == nil
+      sessions[index].clientPort = sessions[index].isUpkeep ? nil : port
+      try coder.field(&sessions[index].advisoryLocks, minimumSize: 4)
     }
-    if isAtEnd { return sessions }
-    for index in sessions.indices { sessions[index].awaitsAdmission = try readBool() }
-    return sessions
+    for index in sessions.indices { try coder.field(&sessions[index].tableLocks, minimumSize: 3) }
+    guard coder.hasMore(if: sessions.contains(where: \.awaitsAdmission)) else { return }
+    for index in sessions.indices { try coder.field(&sessions[index].awaitsAdmission) }
+  }
+}
+
+extension TableLock: Record {
+  package static var blank: Self { Self(TableID(0), .accessShare, isGranted: false) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&table)
+    var number = mode.rawValue
+    try coder.varint(&number)
+    guard let known = Mode(rawValue: number) else { throw .malformed(what: "lock mode") }
+    mode = known
+    try coder.field(&isGranted)
+  }
+}
+
+extension Coder {
+  /// As an unsigned number.
+  mutating func processID(_ id: inout Int32) throws(CodingError) {
+    var bits = UInt32(bitPattern: id)
+    try field(&bits)
+    id = Int32(bitPattern: bits)
   }
 }
 

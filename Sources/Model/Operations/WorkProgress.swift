@@ -4,7 +4,7 @@ import Schema
 
 /// How far a session has come with an index build or a `COPY`, for `pg_stat_progress_*`.
 package struct WorkProgress: Hashable, Sendable {
-  package enum Command: String, Sendable {
+  package enum Command: String, Coded, Sendable {
     case createIndex = "CREATE INDEX"
     case createIndexBesideWriters = "CREATE INDEX CONCURRENTLY"
     case copyFrom = "COPY FROM"
@@ -12,7 +12,7 @@ package struct WorkProgress: Hashable, Sendable {
   }
 
   /// Of an index build, by PostgreSQL's names.
-  package enum Phase: String, Sendable {
+  package enum Phase: String, Coded, Sendable {
     case waiting = "waiting for writers before build"
     case scanning = "building index: scanning table"
     case loading = "building index: loading tuples in tree"
@@ -34,18 +34,19 @@ package struct WorkProgress: Hashable, Sendable {
     self.table = table
   }
 
-  func write(to writer: inout ByteWriter) {
-    for text in [command.rawValue, phase.rawValue] { writer.write(text) }
-    for id in [table, index] { writer.writeVarint(UInt64(id.rawValue)) }
-    for count in [rowsRead, rowsWritten, rowsExcluded, byteCount] { writer.writeCount(count) }
-  }
+}
 
-  init(from reader: inout ByteReader) throws(CodingError) {
-    guard let command = Command(rawValue: try reader.readString()), let phase = Phase(rawValue: try reader.readString())
-    else { throw .malformed(what: "progress") }
-    self.init(command, table: try reader.readTableID())
-    (self.phase, index) = (phase, try reader.readTableID())
-    (rowsRead, rowsWritten) = (try reader.readNarrow(), try reader.readNarrow())
-    (rowsExcluded, byteCount) = (try reader.readNarrow(), try reader.readNarrow())
+extension WorkProgress: Record {
+  package static var blank: Self { Self(.createIndex, table: TableID(0)) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&command)
+    try coder.field(&phase)
+    try coder.field(&table)
+    try coder.field(&index)
+    try coder.field(&rowsRead)
+    try coder.field(&rowsWritten)
+    try coder.field(&rowsExcluded)
+    try coder.field(&byteCount)
   }
 }

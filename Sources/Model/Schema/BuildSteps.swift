@@ -36,9 +36,7 @@ struct BuildSteps: Sendable {
       table.version = 0
       table.partIDs = [:]
       table.partPlaces = []
-      var writer = ByteWriter()
-      writer.write(table)
-      return writer.bytes
+      return table.encoded()
     }
     return rest(of: new) == rest(of: old) ? id : nil
   }

@@ -5,95 +5,77 @@ import Values
 
 // Domains and functions that users defined, with the conventions of descriptors.
 
-extension ByteWriter {
-  mutating func write(_ domain: DomainDescriptor) {
-    write(domain.type)
-    writeOptional(domain.base) { $0.write($1) }
-    writeOptional(domain.defaultValue) { $0.write($1) }
-    write(domain.isNotNull)
-    writeArray(domain.checks) { $0.write($1) }
-  }
+extension DeclaredType: Record {
+  package static var blank: Self { Self(TableID(0)) }
 
-  mutating func write(_ domain: ColumnDomain) {
-    write(domain.type)
-    writeArray(domain.rules) { writer, rule in
-      writer.writeVarint(UInt64(rule.domain.rawValue))
-      writer.writeOptional(rule.check) { $0.write($1) }
-      writer.write(rule.isForElements)
-    }
-    writeOptional(domain.defaultValue) { $0.write($1) }
-  }
-
-  mutating func write(_ function: FunctionDescriptor) {
-    write(function.name)
-    write(function.parameters)
-    write(function.result)
-    write(function.returnsSet)
-    write(function.columns)
-    write(function.body)
-    write(function.isStrict)
-    write(function.volatility.rawValue)
-    write(function.isVariadic)
-    writeOptional(function.declaredResult) { $0.write($1) }
-  }
-
-  private mutating func write(_ type: DeclaredType) {
-    writeVarint(UInt64(type.id.rawValue))
-    write(type.isArray)
-  }
-
-  private mutating func write(_ parameters: [FunctionDescriptor.Parameter]) {
-    writeArray(parameters) { writer, parameter in
-      writer.write(parameter.name)
-      writer.write(parameter.type)
-      writer.writeOptional(parameter.defaultValue) { $0.write($1) }
-      writer.writeOptional(parameter.declared) { $0.write($1) }
-    }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&id)
+    try coder.field(&isArray)
   }
 }
 
-extension ByteReader {
-  mutating func readDomainDescriptor() throws(CodingError) -> DomainDescriptor {
-    DomainDescriptor(
-      type: try readSQLType(), base: try readOptional { reader throws(CodingError) in try reader.readDeclaredType() },
-      defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() },
-      isNotNull: try readBool(),
-      checks: try readArray { reader throws(CodingError) in try reader.readCheckConstraint() })
+extension DomainDescriptor: Record {
+  package static var blank: Self { Self(type: .unknown, base: nil, defaultValue: nil, isNotNull: false, checks: []) }
+
+  /// `ObjectKind` stores the collation.
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&type)
+    try coder.field(&base)
+    try coder.field(&defaultValue)
+    try coder.field(&isNotNull)
+    try coder.field(&checks)
+  }
+}
+
+extension ColumnDomain: Record {
+  package static var blank: Self { Self(.blank, rules: []) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&type)
+    try coder.field(&rules)
+    try coder.field(&defaultValue)
+  }
+}
+
+extension ColumnDomain.Rule: Record {
+  package static var blank: Self { Self(domain: TableID(0), check: nil) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&domain)
+    try coder.field(&check)
+    try coder.field(&isForElements)
+  }
+}
+
+extension FunctionDescriptor: Record {
+  package static var blank: Self {
+    Self(
+      name: "", parameters: [], result: .unknown, returnsSet: false, columns: [], body: "", isStrict: false,
+      volatility: .volatile)
   }
 
-  mutating func readColumnDomain() throws(CodingError) -> ColumnDomain {
-    ColumnDomain(
-      try readDeclaredType(),
-      rules: try readArray { reader throws(CodingError) in
-        ColumnDomain.Rule(
-          domain: try reader.readTableID(),
-          check: try reader.readOptional { reader throws(CodingError) in try reader.readCheckConstraint() },
-          isForElements: try reader.readBool())
-      },
-      defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
+  /// `ObjectKind` stores the traits, the dependencies, and the role and search path that it runs with.
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&parameters)
+    try coder.field(&result)
+    try coder.field(&returnsSet)
+    try coder.field(&columns)
+    try coder.field(&body)
+    try coder.field(&isStrict)
+    try coder.byte(&volatility)
+    try coder.field(&isVariadic)
+    try coder.field(&declaredResult)
   }
+}
 
-  mutating func readFunctionDescriptor() throws(CodingError) -> FunctionDescriptor {
-    var function = FunctionDescriptor(
-      name: try readString(), parameters: try readParameters(), result: try readSQLType(), returnsSet: try readBool(),
-      columns: try readParameters(), body: try readString(), isStrict: try readBool(), volatility: .volatile)
-    guard let volatility = Volatility(rawValue: try readByte()) else { throw .malformed(what: "volatility") }
-    function.volatility = volatility
-    function.isVariadic = try readBool()
-    function.declaredResult = try readOptional { reader throws(CodingError) in try reader.readDeclaredType() }
-    return function
-  }
+extension FunctionDescriptor.Parameter: Record {
+  package static var blank: Self { Self(name: "", type: .unknown) }
 
-  private mutating func readDeclaredType() throws(CodingError) -> DeclaredType {
-    DeclaredType(try readTableID(), isArray: try readBool())
-  }
-
-  private mutating func readParameters() throws(CodingError) -> [FunctionDescriptor.Parameter] {
-    try readArray { reader throws(CodingError) in
-      FunctionDescriptor.Parameter(
-        name: try reader.readString(), type: try reader.readSQLType(),
-        defaultValue: try reader.readOptional { reader throws(CodingError) in try reader.readStoredSQL() },
-        declared: try reader.readOptional { reader throws(CodingError) in try reader.readDeclaredType() })
-    }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&type)
+    try coder.storedSQL(&defaultValue)
+    try coder.field(&declared)
   }
 }

@@ -3,152 +3,109 @@ import Expressions
 import Keys
 import Values
 
-extension ByteWriter {
-  package mutating func write(_ index: IndexDescriptor) {
-    writeVarint(UInt64(index.relation.rawValue))
-    write(index.name)
-    write(index.isUnique)
-    write(index.nullsAreEqual)
-    write(index.isConstraint)
-    writeArray(index.keys) { writer, key in
-      writer.write(key.expression)
-      writer.write(key.sql)
-      writer.write(key.isDescending)
-      writer.write(key.nullsFirst)
-    }
-    writeArray(index.includes) { $0.writeCount($1) }
-    writeOptional(index.predicate) { writer, predicate in
-      writer.write(predicate.expression)
-      writer.write(predicate.sql)
-    }
-    write(index.state.rawValue)
-    writeFixed(index.readableFrom.rawValue)
-    let methodBit = index.method == nil ? 0 : ByteReader.methodBit
-    write(index.deferral.rawValue | (index.isPrimaryKey ? ByteReader.primaryKeyBit : 0) | methodBit)
-    if let method = index.method { write(method) }
-  }
+extension IndexState: Coded {}
+extension ConstraintDeferral: Coded {}
 
-  package mutating func write(_ key: ForeignKey) {
-    write(key, table: { $0.writeVarint(UInt64($1.rawValue)) }, index: { $0.writeVarint(UInt64($1.rawValue)) })
-  }
+extension IndexDescriptor: Record {
+  package static var blank: Self { Self(relation: TableID(0), name: "", isUnique: false, keys: [], state: .ready) }
 
-  package mutating func write<Table, Index>(
-    _ key: ForeignKeyDefinition<Table, Index>, table: (inout Self, Table) -> Void, index: (inout Self, Index) -> Void
-  ) {
-    write(key.name)
-    writeArray(key.columns) { $0.writeCount($1) }
-    table(&self, key.referencedTable)
-    writeArray(key.referencedColumns) { $0.writeCount($1) }
-    writeOptional(key.referencedIndex, index)
-    write(key.onDelete.rawValue)
-    write(key.onUpdate.rawValue)
-    write(key.isMatchFull)
-    write(key.isValidated)
-    var bits = key.deferral.rawValue
-    if key.scope != nil { bits |= ByteReader.scopeBit }
-    if key.referencedPartition != nil { bits |= ByteReader.partitionBit }
-    if !key.placesSetOnDelete.isEmpty { bits |= ByteReader.placesBit }
-    if !key.enabledIn.isEmpty { bits |= ByteReader.enabledBit }
-    if !key.isEnforced { bits |= ByteReader.notEnforcedBit }
-    if key.hasPeriod { bits |= ByteReader.periodBit }
-    write(bits)
-    if !key.enabledIn.isEmpty {
-      writeArray(key.enabledIn.referring) { $0.writeVarint(UInt64($1.rawValue)) }
-      writeArray(key.enabledIn.referenced) { $0.writeVarint(UInt64($1.rawValue)) }
-    }
-    if !key.placesSetOnDelete.isEmpty { writeArray(key.placesSetOnDelete) { $0.writeCount($1) } }
-    if let scope = key.scope { writeArray(scope.numbers) { $0.writeVarint(UInt64($1)) } }
-    guard let partition = key.referencedPartition else { return }
-    writeVarint(UInt64(partition.id.rawValue))
-    writeVarint(UInt64(partition.number))
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&relation)
+    try coder.field(&name)
+    try coder.field(&isUnique)
+    try coder.field(&nullsAreEqual)
+    try coder.field(&isConstraint)
+    try coder.field(&keys, minimumSize: 3)
+    try coder.field(&includes)
+    try coder.field(&predicate)
+    try coder.field(&state)
+    try coder.field(&readableFrom)
+    try coder.flags(known: 3 | 16 | 128)
+    try coder.bits(&deferral, mask: 3)
+    try coder.field(&method, bit: 16)
+    coder.flag(&isPrimaryKey, bit: 128)
+    try coder.require((0...1).contains(leadingKeyCount), "index method")
   }
 }
 
-extension ByteReader {
-  package mutating func readIndexDescriptor() throws(CodingError) -> IndexDescriptor {
-    var index = IndexDescriptor(
-      relation: try readTableID(), name: try readString(), isUnique: try readBool(), nullsAreEqual: try readBool(),
-      isConstraint: try readBool(),
-      keys: try readArray(minimumSize: 3) { reader throws(CodingError) in
-        IndexKey(
-          expression: try reader.readExpression(), sql: try reader.readStoredSQL(), isDescending: try reader.readBool(),
-          nullsFirst: try reader.readBool())
-      },
-      includes: try readArray { reader throws(CodingError) in try reader.readNarrow() },
-      predicate: try readOptional { reader throws(CodingError) in
-        IndexPredicate(expression: try reader.readExpression(), sql: try reader.readStoredSQL())
-      },
-      state: try readCase("index state"), readableFrom: HybridTime(rawValue: try readFixed()))
-    let bits = try readByte()
-    index.isPrimaryKey = bits & Self.primaryKeyBit != 0
-    guard let deferral = ConstraintDeferral(rawValue: bits & ~(Self.primaryKeyBit | Self.methodBit)) else {
-      throw .malformed(what: "deferral")
-    }
-    index.deferral = deferral
-    if bits & Self.methodBit != 0 { index.method = try readIndexMethod() }
-    guard (0...1).contains(index.leadingKeyCount) else {
-      throw .malformed(what: "index method")
-    }
-    return index
+extension IndexKey: Record {
+  package static var blank: Self { Self(expression: .blank, sql: "", isDescending: false) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&expression)
+    try coder.storedSQL(&sql)
+    try coder.field(&isDescending)
+    try coder.field(&nullsFirst)
+  }
+}
+
+extension IndexPredicate: Record {
+  package static var blank: Self { Self(expression: .blank, sql: "") }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&expression)
+    try coder.storedSQL(&sql)
+  }
+}
+
+/// How a foreign key names the table that it refers to. The key of a new table has nil for that table itself.
+package protocol ForeignKeyTarget: Coded {
+  static var blank: Self { get }
+}
+
+extension TableID: ForeignKeyTarget {
+  package static var blank: Self { TableID(0) }
+}
+
+extension TableID?: ForeignKeyTarget {
+  package static var blank: Self { nil }
+}
+
+extension ForeignKeyDefinition: Coded, Record where Table: ForeignKeyTarget, Index: Coded {
+  package static var blank: Self {
+    Self(name: "", columns: [], referencedTable: .blank, referencedColumns: [], referencedIndex: nil)
   }
 
-  fileprivate static let primaryKeyBit: UInt8 = 1 << 7
-  fileprivate static let methodBit: UInt8 = 1 << 4
-  /// Of a foreign key.
-  fileprivate static let scopeBit: UInt8 = 1 << 5
-  fileprivate static let partitionBit: UInt8 = 1 << 6
-  fileprivate static let placesBit: UInt8 = 1 << 3
-  fileprivate static let enabledBit: UInt8 = 1 << 7
-  fileprivate static let notEnforcedBit: UInt8 = 1 << 2
-  fileprivate static let periodBit: UInt8 = 1 << 4
-
-  /// - Throws: `malformed` unless as many columns refer as are referred to.
-  package mutating func readForeignKey() throws(CodingError) -> ForeignKey {
-    func id(_ reader: inout Self) throws(CodingError) -> TableID { try reader.readTableID() }
-    return try readForeignKey(table: id, index: id)
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&columns)
+    try coder.field(&referencedTable)
+    try coder.field(&referencedColumns)
+    try coder.field(&referencedIndex)
+    try coder.byte(&onDelete)
+    try coder.byte(&onUpdate)
+    try coder.field(&isMatchFull)
+    try coder.field(&isValidated)
+    try coder.flags(known: 255)
+    try coder.bits(&deferral, mask: 3)
+    coder.flag(&isEnforced, unlessBit: 4)
+    coder.flag(&hasPeriod, bit: 16)
+    if coder.has(bit: 128, if: !enabledIn.isEmpty) {
+      try coder.field(&enabledIn.referring)
+      try coder.field(&enabledIn.referenced)
+    }
+    try coder.field(&placesSetOnDelete, bit: 8)
+    try coder.field(&scope, bit: 32)
+    try coder.field(&referencedPartition, bit: 64)
+    try coder.require(!columns.isEmpty && columns.count == referencedColumns.count, "foreign key")
+    try coder.require(placesSetOnDelete.allSatisfy(columns.indices.contains), "foreign key")
   }
+}
 
-  package mutating func readForeignKey<Table, Index>(
-    table: (inout Self) throws(CodingError) -> Table, index: (inout Self) throws(CodingError) -> Index
-  ) throws(CodingError) -> ForeignKeyDefinition<Table, Index> {
-    var key = ForeignKeyDefinition(
-      name: try readString(), columns: try readPositions(), referencedTable: try table(&self),
-      referencedColumns: try readPositions(), referencedIndex: try readOptional(index),
-      onDelete: try readCase("referential action"), onUpdate: try readCase("referential action"),
-      isMatchFull: try readBool(), isValidated: try readBool())
-    let bits = try readByte()
-    let flags =
-      Self.scopeBit | Self.partitionBit | Self.placesBit | Self.enabledBit | Self.notEnforcedBit | Self.periodBit
-    guard let deferral = ConstraintDeferral(rawValue: bits & ~flags) else { throw .malformed(what: "deferral") }
-    key.deferral = deferral
-    key.isEnforced = bits & Self.notEnforcedBit == 0
-    key.hasPeriod = bits & Self.periodBit != 0
-    if bits & Self.enabledBit != 0 {
-      key.enabledIn.referring = try readArray { reader throws(CodingError) in try reader.readTableID() }
-      key.enabledIn.referenced = try readArray { reader throws(CodingError) in try reader.readTableID() }
-    }
-    if bits & Self.placesBit != 0 { key.placesSetOnDelete = try readPositions() }
-    if bits & Self.scopeBit != 0 {
-      key.scope = PartitionScope(numbers: try readArray { reader throws(CodingError) in try reader.readNarrow() })
-    }
-    if bits & Self.partitionBit != 0 {
-      key.referencedPartition = ReferencedPartition(id: try readTableID(), number: try readNarrow())
-    }
-    guard !key.columns.isEmpty, key.columns.count == key.referencedColumns.count,
-      key.placesSetOnDelete.allSatisfy(key.columns.indices.contains)
-    else {
-      throw .malformed(what: "foreign key")
-    }
-    return key
+extension PartitionScope: Record {
+  package static var blank: Self { Self(numbers: []) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&numbers)
   }
+}
 
-  private mutating func readPositions() throws(CodingError) -> [Int] {
-    try readArray { reader throws(CodingError) in try reader.readNarrow() }
-  }
+extension ReferencedPartition: Record {
+  package static var blank: Self { Self(id: TableID(0), number: 0) }
 
-  private mutating func readCase<Value: RawRepresentable<UInt8>>(_ what: String) throws(CodingError) -> Value {
-    guard let value = Value(rawValue: try readByte()) else { throw .malformed(what: what) }
-    return value
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&id)
+    try coder.field(&number)
   }
 }
 

@@ -25,28 +25,24 @@ extension TableDescriptor {
   var hasLayout: Bool { !partitionParts.isEmpty || keyLayout != KeyLayout() }
 }
 
-extension ByteWriter {
-  mutating func writeLayout(of table: TableDescriptor) {
-    writeArray(table.partitionParts) { $0.write($1) }
-    write(UInt8(table.keyLayout.distributionColumn == nil ? 0 : 1) | (table.keyLayout.hasProxyLocks ? 2 : 0))
-    if let column = table.keyLayout.distributionColumn { writeCount(column) }
-    writeArray(table.keyLayout.declaredKey) { $0.writeCount($1) }
-    write(table.keyLayout.dumpedSharding)
+extension KeyLayout: Record {
+  package static var blank: Self { Self() }
+
+  /// The table's descriptor stores the colocation.
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.flags(known: 3)
+    try coder.field(&distributionColumn, bit: 1)
+    coder.flag(&hasProxyLocks, bit: 2)
+    try coder.field(&declaredKey)
+    try coder.field(&dumpedSharding)
   }
 }
 
-extension ByteReader {
-  mutating func readLayout(of table: inout TableDescriptor) throws(CodingError) {
-    table.partitionParts = try readArray { reader throws(CodingError) in try reader.readPartitionPart() }
-    var layout = KeyLayout()
-    let flags = try readByte()
-    guard flags < 4 else { throw .malformed(what: "flags of a key's layout") }
-    if flags & 1 != 0 { layout.distributionColumn = try readNarrow() as Int }
-    layout.hasProxyLocks = flags & 2 != 0
-    layout.declaredKey = try readArray { reader throws(CodingError) in try reader.readNarrow() }
-    layout.dumpedSharding = try readString()
-    let positions = layout.declaredKey + (layout.distributionColumn.map { [$0] } ?? [])
-    guard positions.allSatisfy(table.columns.indices.contains) else { throw .malformed(what: "layout of a key") }
-    table.keyLayout = layout
+extension Colocation: Record {
+  package static var blank: Self { Self(number: 0, defaultCount: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&number)
+    try coder.field(&defaultCount)
   }
 }

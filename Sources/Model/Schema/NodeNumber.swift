@@ -24,23 +24,14 @@ package struct NodeNumber: Hashable, Sendable {
   }
 }
 
-/// Format version · number · address · state.
-extension ByteWriter {
-  package mutating func write(_ number: NodeNumber) {
-    write(SchemaFormat.version)
-    writeVarint(UInt64(number.id.rawValue))
-    write(number.rpcAddress)
-    write(number.state.rawValue)
-  }
-}
+extension NodeNumber: Record {
+  package static var blank: Self { Self(id: NodeID(0), rpcAddress: "", state: .awaited) }
 
-extension ByteReader {
-  package mutating func readNodeNumber() throws(CodingError) -> NodeNumber {
-    try readFormat(SchemaFormat.version, of: "number of a node")
-    let id = NodeID(try readNarrow())
-    let address = try readString()
-    guard let state = NodeNumber.State(rawValue: try readByte()) else { throw .malformed(what: "state of a node") }
-    return NodeNumber(id: id, rpcAddress: address, state: state)
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(SchemaFormat.version, of: "number of a node")
+    try coder.field(&id)
+    try coder.field(&rpcAddress)
+    try coder.byte(&state)
   }
 }
 

@@ -131,9 +131,7 @@ extension TableDescriptor {
   }
 
   fileprivate var weight: Int {
-    var writer = ByteWriter()
-    writer.write(self)
     let parts = columns.count + indexes.count + checks.count + foreignKeys.count + triggers.count
-    return 4 + parts + partIDs.count + storages.count + writer.bytes.count / 200
+    return 4 + parts + partIDs.count + storages.count + encoded().count / 200
   }
 }

@@ -65,73 +65,63 @@ package struct AggregateDefinition: Sendable {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ traits: ObjectTraits) {
-    write(traits.hasRowSecurity)
-    write(traits.forcesRowSecurity)
-    writeArray(traits.policies) { $0.write($1) }
-    switch traits.replicaIdentity {
-    case .standard: writeVarint(0)
-    case .full: writeVarint(1)
-    case .nothing: writeVarint(2)
-    case .index(let id): writeVarint(UInt64(id))
-    }
-    writeOptional(traits.isSecurityInvoker) { $0.write($1) }
-    writeOptional(traits.isSecurityBarrier) { $0.write($1) }
-    write(traits.checkOption?.rawValue ?? "")
-    writeOptional(traits.aggregate) { writer, aggregate in
-      writer.writeVarint(UInt64(aggregate.step))
-      writer.writeOptional(aggregate.final) { $0.writeVarint(UInt64($1)) }
-      writer.write(aggregate.state)
-      writer.writeOptional(aggregate.initial) { $0.write($1) }
-    }
-  }
+extension ObjectTraits: Record {
+  package static var blank: Self { Self() }
 
-  private mutating func write(_ policy: Policy) {
-    write(policy.command.rawValue)
-    write(policy.name)
-    write(policy.isPermissive)
-    writeArray(policy.roles) { $0.writeVarint(UInt64($1.rawValue)) }
-    for condition in [policy.using, policy.check] { writeOptional(condition) { $0.write(ObjectKind.view($1)) } }
-    if let expiry = policy.expiry { write(expiry) }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&hasRowSecurity)
+    try coder.field(&forcesRowSecurity)
+    try coder.field(&policies)
+    var identity: UInt32 =
+      switch replicaIdentity {
+      case .standard: 0
+      case .full: 1
+      case .nothing: 2
+      case .index(let id): id
+      }
+    try coder.objectID(&identity)
+    replicaIdentity = identity == 0 ? .standard : identity == 1 ? .full : identity == 2 ? .nothing : .index(identity)
+    try coder.field(&isSecurityInvoker)
+    try coder.field(&isSecurityBarrier)
+    var option = checkOption?.rawValue ?? ""
+    try coder.field(&option)
+    checkOption = CheckOption(rawValue: option)
+    try coder.field(&aggregate)
   }
 }
 
-extension ByteReader {
-  mutating func readObjectTraits() throws(CodingError) -> ObjectTraits {
-    var traits = ObjectTraits()
-    traits.hasRowSecurity = try readBool()
-    traits.forcesRowSecurity = try readBool()
-    traits.policies = try readArray { reader throws(CodingError) in try reader.readPolicy() }
-    let identity = try readTableID().rawValue
-    traits.replicaIdentity =
-      identity == 0 ? .standard : identity == 1 ? .full : identity == 2 ? .nothing : .index(identity)
-    traits.isSecurityInvoker = try readOptional { reader throws(CodingError) in try reader.readBool() }
-    traits.isSecurityBarrier = try readOptional { reader throws(CodingError) in try reader.readBool() }
-    traits.checkOption = ObjectTraits.CheckOption(rawValue: try readString())
-    guard try readBool() else { return traits }
-    let step = try readTableID().rawValue
-    let final = try readOptional { reader throws(CodingError) in try reader.readTableID().rawValue }
-    traits.aggregate = AggregateDefinition(
-      step: step, final: final, state: try readSQLType(),
-      initial: try readOptional { reader throws(CodingError) in try reader.readString() })
-    return traits
+extension AggregateDefinition: Record {
+  package static var blank: Self { Self(step: 0, final: nil, state: .unknown, initial: nil) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.objectID(&step)
+    try coder.objectID(&final)
+    try coder.field(&state)
+    try coder.field(&initial)
+  }
+}
+
+extension Policy.Command: Coded {}
+
+extension Policy: Record {
+  package static var blank: Self { Self(name: "", command: .all, isPermissive: true, roles: []) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&command)
+    try coder.field(&name)
+    try coder.field(&isPermissive)
+    try coder.field(&roles)
+    try Self.code(condition: &using, &coder)
+    try Self.code(condition: &check, &coder)
+    if command == .expiry { try coder.present(&expiry) }
   }
 
-  private mutating func readPolicy() throws(CodingError) -> Policy {
-    guard let command = Policy.Command(rawValue: try readString()) else { throw .malformed(what: "policy") }
-    var policy = Policy(
-      name: try readString(), command: command, isPermissive: try readBool(),
-      roles: try readArray { reader throws(CodingError) in try reader.readTableID() })
-    policy.using = try readCondition()
-    policy.check = try readCondition()
-    if command == .expiry { policy.expiry = try readExpiry() }
-    return policy
-  }
-
-  private mutating func readCondition() throws(CodingError) -> ViewDefinition? {
-    guard try readBool() else { return nil }
-    guard case .view(let condition) = try readObjectKind() else { throw .malformed(what: "policy") }
-    return condition
+  /// A condition is stored as a view is.
+  private static func code(condition: inout ViewDefinition?, _ coder: inout Coder) throws(CodingError) {
+    var kind = condition.map(ObjectKind.view)
+    try coder.field(&kind)
+    guard let kind else { return }
+    guard case .view(let view) = kind else { throw .malformed(what: "policy") }
+    condition = view
   }
 }

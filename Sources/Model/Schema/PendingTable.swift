@@ -139,46 +139,41 @@ extension CatalogSnapshot {
   }
 }
 
-extension ByteWriter {
-  package mutating func write(_ pending: PendingTable) {
-    write(SchemaFormat.version)
-    write(pending.owner)
-    writeVarint(UInt64(pending.lastVersion))
-    writeArray(pending.hiddenIndexes) { $0.writeVarint(UInt64($1.rawValue)) }
-    writeArray(pending.states) { writer, state in
-      writer.writeVarint(UInt64(state.statement))
-      writer.write(state.table == nil ? 0 : state.cause.rawValue)
-      if let table = state.table { writer.write(table) }
-    }
-    writeArray(pending.formerValues) { writer, former in
-      writer.write(former.position)
-      writer.writeVarint(UInt64(former.statement))
-    }
+extension PendingTable: Record {
+  package static var blank: Self {
+    Self(owner: TransactionID(start: .zero, client: 0, gateway: NodeID(0)), states: [], lastVersion: 0)
+  }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(SchemaFormat.version, of: "pending table")
+    try coder.field(&owner)
+    try coder.field(&lastVersion)
+    try coder.field(&hiddenIndexes)
+    try coder.field(&states)
+    try coder.field(&formerValues)
+    try coder.require(!states.isEmpty, "pending table without a state")
   }
 }
 
-extension ByteReader {
-  package mutating func readPendingTable() throws(CodingError) -> PendingTable {
-    try readFormat(SchemaFormat.version, of: "pending table")
-    let owner = try readTransactionID()
-    let lastVersion: UInt32 = try readNarrow()
-    let hidden = try readArray { reader throws(CodingError) in try reader.readTableID() }
-    let states = try readArray { reader throws(CodingError) in
-      let statement: UInt32 = try reader.readNarrow()
-      let form = try reader.readByte()
-      if form == 0 { return PendingTable.State(statement: statement, table: nil) }
-      guard let cause = PendingTable.State.Cause(rawValue: form) else {
-        throw .malformed(what: "form of a pending state")
-      }
-      return PendingTable.State(statement: statement, table: try reader.readTableDescriptor(), cause: cause)
-    }
-    let former = try readArray { reader throws(CodingError) in
-      PendingTable.FormerValue(position: try reader.readSequencePosition(), statement: try reader.readNarrow())
-    }
-    guard !states.isEmpty else { throw .malformed(what: "pending table without a state") }
-    var pending = PendingTable(owner: owner, states: states, lastVersion: lastVersion)
-    pending.hiddenIndexes = hidden
-    pending.formerValues = former
-    return pending
+extension PendingTable.State: Record {
+  package static var blank: Self { Self(statement: 0, table: nil) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&statement)
+    var form = table == nil ? 0 : cause.rawValue
+    try coder.field(&form)
+    if form == 0 { return }
+    guard let known = Cause(rawValue: form) else { throw .malformed(what: "form of a pending state") }
+    cause = known
+    try coder.present(&table)
+  }
+}
+
+extension PendingTable.FormerValue: Record {
+  package static var blank: Self { Self(position: .blank, statement: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&position)
+    try coder.field(&statement)
   }
 }

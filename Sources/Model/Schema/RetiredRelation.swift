@@ -1,4 +1,3 @@
-import Coding
 import Keys
 
 /// A relation as it was until it was dropped, emptied or rewritten. Its rows stay for readers of earlier times, as long as
@@ -46,28 +45,6 @@ package struct DrawnIDs: Hashable, Sendable {
     self.table = table
     self.storage = storage
     self.nodes = nodes
-  }
-}
-
-extension ByteWriter {
-  package mutating func write(_ retired: RetiredRelation) {
-    write(SchemaFormat.version)
-    writeFixed(retired.until.rawValue)
-    for object in [retired.relation] + retired.partitions + retired.indexes { write(object) }
-  }
-}
-
-extension ByteReader {
-  /// It takes the rest of the bytes.
-  package mutating func readRetiredRelation() throws(CodingError) -> RetiredRelation {
-    try readFormat(SchemaFormat.version, of: "retired relation")
-    let until = HybridTime(rawValue: try readFixed())
-    var retired = RetiredRelation(try readTableDescriptor(), until: until)
-    while !isAtEnd {
-      let object = try readTableDescriptor()
-      if object.isIndex { retired.indexes.append(object) } else { retired.partitions.append(object) }
-    }
-    return retired
   }
 }
 

@@ -78,15 +78,11 @@ extension SequenceDescriptor {
   }
 }
 
-extension ByteWriter {
-  package mutating func write(_ position: SequencePosition) {
-    writeSigned(position.value)
-    write(position.isCalled)
-  }
-}
+extension SequencePosition: Record {
+  package static var blank: Self { .before(0) }
 
-extension ByteReader {
-  package mutating func readSequencePosition() throws(CodingError) -> SequencePosition {
-    SequencePosition(value: try readSigned(), isCalled: try readBool())
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&value)
+    try coder.field(&isCalled)
   }
 }

@@ -3,11 +3,32 @@ import Keys
 import Synchronization
 import Values
 
-extension ByteReader {
+/// The fields of descriptors that name objects without being a `TableID`. A copy gets the new ids in them.
+extension Coder {
   /// SQL that the planner has written for the catalog. It names objects by their ids.
-  mutating func readStoredSQL() throws(CodingError) -> String {
-    let sql = try readString()
-    return renumbering?.applied(to: sql) ?? sql
+  mutating func storedSQL(_ sql: inout String) throws(CodingError) {
+    try field(&sql)
+    if let renumbering { sql = renumbering.applied(to: sql) }
+  }
+
+  mutating func storedSQL(_ sql: inout String?) throws(CodingError) {
+    try field(&sql)
+    if let renumbering { sql = sql.map(renumbering.applied) }
+  }
+
+  mutating func storedSQL(_ sql: inout [String]) throws(CodingError) {
+    try field(&sql)
+    if let renumbering { sql = sql.map(renumbering.applied) }
+  }
+
+  mutating func objectID(_ id: inout UInt32) throws(CodingError) {
+    try field(&id)
+    if let renumbering { id = renumbering.id(id) }
+  }
+
+  mutating func objectID(_ id: inout UInt32?) throws(CodingError) {
+    try field(&id)
+    if let renumbering { id = id.map(renumbering.id) }
   }
 }
 

@@ -8,298 +8,151 @@ package enum SchemaFormat {
   package static let version = Format.descriptor.version
 }
 
-extension ByteWriter {
-  package mutating func write(_ table: TableDescriptor) {
-    write(SchemaFormat.version)
-    writeVarint(UInt64(table.id.rawValue))
-    write(table.schema)
-    write(table.name)
-    writeVarint(UInt64(table.version))
-    writeArray(table.columns) { $0.write($1) }
-    write(table.primaryKey)
-    writeArray(table.checks) { $0.write($1) }
-    write(table.storage)
-    writeArray(table.sequences) { $0.write($1) }
-    write(table.isFrozen)
-    writeArray(table.indexes) { $0.write($1) }
-    writeArray(table.foreignKeys) { $0.write($1) }
-    writeOptional(table.indexedTable) { $0.writeVarint(UInt64($1.rawValue)) }
-    writeFixed(table.readableFrom.rawValue)
-    writeVarint(UInt64(table.tablespace.rawValue))
-    write(table.kind)
-    writeParts(table.partIDs) { $0.writeFixed($1) }
-    writeParts(table.comments) { $0.write($1) }
-    writeOptional(table.partitioning) { $0.write($1) }
+extension TableDescriptor: Record {
+  package static var blank: Self {
+    Self(
+      id: TableID(0), schema: "", name: "", version: 0, columns: [], primaryKey: .blank, checks: [],
+      storage: StorageID(table: 0), sequences: [])
+  }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(SchemaFormat.version, of: "table")
+    try coder.field(&id)
+    try coder.field(&schema)
+    try coder.field(&name)
+    try coder.field(&version)
+    try coder.field(&columns)
+    try coder.field(&primaryKey)
+    try coder.field(&checks)
+    try coder.field(&storage)
+    try coder.field(&sequences)
+    try coder.field(&isFrozen)
+    try coder.field(&indexes)
+    try coder.field(&foreignKeys)
+    try coder.field(&indexedTable)
+    try coder.field(&readableFrom)
+    try coder.field(&tablespace)
+    try coder.field(&kind)
+    try coder.parts(&partIDs, blank: 0) { coder, id throws(CodingError) in try coder.fixed(&id) }
+    if let renumbering = coder.renumbering { partIDs = partIDs.mapValues(renumbering.id) }
+    try coder.comments(&comments)
+    try coder.field(&partitioning)
     // Directory format 9 has only the first of these bits.
-    var flags: UInt8 = table.skipsForeignKeys ? 1 : 0
-    if table.storedAccess != nil { flags |= 2 }
-    if !table.triggers.isEmpty { flags |= 4 }
-    if !table.traits.isStandard { flags |= 8 }
-    // A second byte of flags follows all the rest.
-    var laterFlags: UInt8 = (table.partPlaces.isEmpty ? 0 : 1) | (table.mark == nil ? 0 : 2)
-    if !table.traits.parents.isEmpty { laterFlags |= 4 }
-    if laterFlags != 0 { flags |= 16 }
-    if table.hasLayout { flags |= 32 }
-    if table.keyLayout.colocation != nil { flags |= 64 }
-    if table.hasPartitionStorages { flags |= 128 }
-    write(flags)
-    if let access = table.storedAccess { write(access) }
-    if flags & 4 != 0 { writeArray(table.triggers) { $0.write($1) } }
-    if flags & 8 != 0 { write(table.traits) }
-    if flags & 32 != 0 { writeLayout(of: table) }
-    if let colocation = table.keyLayout.colocation {
-      writeVarint(UInt64(colocation.number))
-      writeCount(colocation.defaultCount)
+    try coder.flags(known: 255)
+    coder.flag(&skipsForeignKeys, bit: 1)
+    try coder.field(&storedAccess, bit: 2)
+    try coder.field(&triggers, bit: 4)
+    if coder.has(bit: 8, if: !traits.isStandard) { try coder.field(&traits) }
+    if coder.has(bit: 32, if: hasLayout) {
+      try coder.field(&partitionParts)
+      try coder.field(&keyLayout)
     }
-    if flags & 128 != 0 { write(table.partitionStorages) }
-    if laterFlags != 0 { write(laterFlags) }
-    if laterFlags & 1 != 0 { writeArray(table.partPlaces) { $0.write($1) } }
-    if let mark = table.mark { writeSigned(mark) }
-    if laterFlags & 4 != 0 { writeArray(table.traits.parents) { $0.writeVarint(UInt64($1.rawValue)) } }
+    try coder.field(&keyLayout.colocation, bit: 64)
+    if coder.has(bit: 128, if: hasPartitionStorages) { try coder.field(&partitionStorages) }
+    if coder.has(bit: 16, if: !partPlaces.isEmpty || mark != nil || !traits.parents.isEmpty) {
+      try coder.flags(known: 7)
+      let hasAny = coder.has(bit: 7, if: false)
+      try coder.require(hasAny, "flags of a table")
+      try coder.field(&partPlaces, bit: 1)
+      try coder.field(&mark, bit: 2)
+      try coder.field(&traits.parents, bit: 4)
+    }
+    if coder.isReading { try requireConsistency(coder) }
   }
 
-  package mutating func write(_ storage: StorageID) {
-    writeVarint(UInt64(storage.table))
-    writeVarint(UInt64(storage.index))
-  }
-
-  package mutating func write(_ column: ColumnDescriptor) {
-    writeVarint(UInt64(column.id))
-    write(column.name)
-    write(column.type)
-    write(column.isNotNull)
-    writeOptional(column.defaultValue) { $0.write($1) }
-    let isFilled = column.readableFrom != .zero
-    var marks = (column.isHidden ? ColumnDescriptor.hiddenMark : 0) | (isFilled ? ColumnDescriptor.filledMark : 0)
-    if column.isInherited { marks |= ColumnDescriptor.inheritedMark }
-    write(
-      marks | (column.notNullName == nil ? 0 : ColumnDescriptor.notNullNameMark)
-        | (column.isVirtual ? ColumnDescriptor.virtualMark : 0))
-    if isFilled { writeFixed(column.readableFrom.rawValue) }
-    if let name = column.notNullName { write(name) }
-    writeOptional(column.missingValue) { $0.write($1) }
-    writeOptional(column.domain) { $0.write($1) }
-    writeOptional(column.collation) { $0.writeVarint(UInt64($1)) }
-  }
-
-  mutating func write(_ value: DefaultValue) {
-    switch value {
-    case .expression(let expression, let sql):
-      write(UInt8(1))
-      write(expression)
-      write(sql)
-    case .nextValue(let sequence):
-      write(UInt8(2))
-      writeVarint(UInt64(sequence.rawValue))
-    case .identity(let always, let sequence):
-      write(UInt8(3))
-      write(always)
-      writeVarint(UInt64(sequence.rawValue))
-    case .rowID: write(UInt8(4))
-    case .generated(let expression, let sql):
-      write(UInt8(5))
-      write(expression)
-      write(sql)
-    }
-  }
-
-  package mutating func write(_ key: PrimaryKey) {
-    write(key.constraintName)
-    let marks = (key.includes.isEmpty ? 0 : PrimaryKey.includesMark) | (key.hashesTags ? PrimaryKey.tagsMark : 0)
-    writeCount(key.hashColumnCount | marks)
-    writeArray(key.columns) { writer, column in
-      writer.writeCount(column.column)
-      writer.write(column.descending)
-    }
-    if !key.includes.isEmpty { writeArray(key.includes) { $0.writeCount($1) } }
-  }
-
-  package mutating func write(_ check: CheckConstraint) {
-    write(check.name)
-    write(check.expression)
-    write(check.sql)
-    var marks = check.isValidated ? CheckConstraint.validatedMark : 0
-    if check.isInherited { marks |= CheckConstraint.inheritedMark }
-    if !check.isInheritable { marks |= CheckConstraint.noInheritMark }
-    if !check.isEnforced { marks |= CheckConstraint.notEnforcedMark }
-    if check.isNotNull { marks |= CheckConstraint.notNullMark }
-    write(marks)
-  }
-
-  package mutating func write(_ sequence: SequenceDescriptor) {
-    write(sequence.type)
-    writeSigned(sequence.start)
-    writeSigned(sequence.increment)
-    writeSigned(sequence.minimum)
-    writeSigned(sequence.maximum)
-    // Earlier releases have stored the standard size where none was named. So 0 stands for that size by name.
-    writeSigned(
-      sequence.cache == SequenceDescriptor.cacheStandard ? 0 : sequence.cache ?? SequenceDescriptor.cacheStandard)
-    write(sequence.isCyclic)
-  }
-}
-
-extension ByteReader {
-  /// A table whose key names columns that it has, and whose columns have ids of their own.
-  package mutating func readTableDescriptor() throws(CodingError) -> TableDescriptor {
-    try readFormat(SchemaFormat.version, of: "table")
-    var table = TableDescriptor(
-      id: try readTableID(), schema: try readString(), name: try readString(), version: try readNarrow(),
-      columns: try readArray { reader throws(CodingError) in try reader.readColumnDescriptor() },
-      primaryKey: try readPrimaryKey(),
-      checks: try readArray { reader throws(CodingError) in try reader.readCheckConstraint() },
-      storage: try readStorageID(),
-      sequences: try readArray { reader throws(CodingError) in try reader.readSequenceDescriptor() },
-      isFrozen: try readBool(),
-      indexes: try readArray { reader throws(CodingError) in try reader.readIndexDescriptor() },
-      foreignKeys: try readArray { reader throws(CodingError) in try reader.readForeignKey() },
-      indexedTable: try readOptional { reader throws(CodingError) in try reader.readTableID() })
-    table.readableFrom = HybridTime(rawValue: try readFixed())
-    table.tablespace = try readTableID()
-    table.kind = try readObjectKind()
-    table.partIDs = try readParts { reader throws(CodingError) in try reader.readFixed() }
-    if let renumbering { table.partIDs = table.partIDs.mapValues(renumbering.id) }
-    table.comments = try readParts { reader throws(CodingError) in try reader.readString() }
-    table.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
-    let flags = try readByte()
-    table.skipsForeignKeys = flags & 1 != 0
-    if flags & 2 != 0 { table.storedAccess = try readObjectAccess() }
-    if flags & 4 != 0 { table.triggers = try readArray { reader throws(CodingError) in try reader.readTrigger() } }
-    if flags & 8 != 0 { table.traits = try readObjectTraits() }
-    if flags & 32 != 0 { try readLayout(of: &table) }
-    if flags & 64 != 0 {
-      table.keyLayout.colocation = Colocation(number: try readNarrow(), defaultCount: try readNarrow())
-    }
-    if flags & 128 != 0 { table.partitionStorages = try readPartitionStorages() }
-    let laterFlags = flags & 16 == 0 ? 0 : try readByte()
-    guard laterFlags < 8, (laterFlags == 0) == (flags & 16 == 0) else { throw .malformed(what: "flags of a table") }
-    if laterFlags & 1 != 0 {
-      table.partPlaces = try readArray { reader throws(CodingError) in try reader.readPartPlace() }
-    }
-    if laterFlags & 2 != 0 { table.mark = try readSigned() }
-    if laterFlags & 4 != 0 {
-      table.traits.parents = try readArray { reader throws(CodingError) in try reader.readTableID() }
-    }
-    if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
-    guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {
-      throw .malformed(what: "primary key")
-    }
+  /// Its keys, indexes and rules have to name columns that it has, and its columns need ids of their own.
+  private func requireConsistency(_ coder: Coder) throws(CodingError) {
+    if case .sequence = kind { try coder.require(sequences.count == 1, "sequence") }
+    try coder.require(!isStored || primaryKey.isConsistent(withColumnCount: columns.count), "primary key")
     // Stored rows name their columns by id.
-    let ids = Set(table.columns.map(\.id))
-    guard ids.count == table.columns.count, !ids.contains(0) else { throw .malformed(what: "column ids") }
-    guard table.indexes.allSatisfy({ $0.isConsistent(withColumnCount: table.columns.count) }) else {
-      throw .malformed(what: "index")
-    }
-    let positions = table.columns.indices
-    guard table.foreignKeys.allSatisfy({ $0.columns.allSatisfy(positions.contains) }) else {
-      throw .malformed(what: "foreign key")
-    }
-    let ruled = table.regionalRule.map { $0.positions + $0.numberedKeys.map(\.position) } ?? []
-    guard ruled.allSatisfy(positions.contains) else { throw .malformed(what: "rule of a regional table") }
-    return table
-  }
-
-  @usableFromInline package mutating func readTableID() throws(CodingError) -> TableID {
-    let id: UInt32 = try readNarrow()
-    return TableID(renumbering?.id(id) ?? id)
-  }
-
-  /// One whose keys lie in the key space (`KeyRange.everything`).
-  package mutating func readStorageID() throws(CodingError) -> StorageID {
-    let storage = StorageID(table: try readNarrow(), index: try readNarrow())
-    guard storage.table < 0xff00_0000 else { throw .malformed(what: "storage id") }
-    return storage
-  }
-
-  package mutating func readColumnDescriptor() throws(CodingError) -> ColumnDescriptor {
-    var column = ColumnDescriptor(
-      id: try readNarrow(), name: try readString(), type: try readSQLType(), isNotNull: try readBool(),
-      defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
-    let marks = try readByte()
-    let known =
-      ColumnDescriptor.hiddenMark | ColumnDescriptor.virtualMark | ColumnDescriptor.filledMark
-      | ColumnDescriptor.notNullNameMark
-    guard marks & ~(known | ColumnDescriptor.inheritedMark) == 0 else { throw .malformed(what: "column") }
-    column.isInherited = marks & ColumnDescriptor.inheritedMark != 0
-    column.isVirtual = marks & ColumnDescriptor.virtualMark != 0
-    column.isHidden = marks & ColumnDescriptor.hiddenMark != 0
-    if marks & ColumnDescriptor.filledMark != 0 { column.readableFrom = HybridTime(rawValue: try readFixed()) }
-    if marks & ColumnDescriptor.notNullNameMark != 0 { column.notNullName = try readString() }
-    column.missingValue = try readOptional { reader throws(CodingError) in try reader.readDatum() }
-    column.domain = try readOptional { reader throws(CodingError) in try reader.readColumnDomain() }
-    column.collation = try readOptional { reader throws(CodingError) in try reader.readTableID().rawValue }
-    return column
-  }
-
-  mutating func readDefaultValue() throws(CodingError) -> DefaultValue {
-    switch try readByte() {
-    case 1: .expression(try readExpression(), sql: try readStoredSQL())
-    case 2: .nextValue(of: try readTableID())
-    case 3: .identity(always: try readBool(), sequence: try readTableID())
-    case 4: .rowID
-    case 5: .generated(try readExpression(), sql: try readStoredSQL())
-    default: throw .malformed(what: "default value")
-    }
-  }
-
-  package mutating func readPrimaryKey() throws(CodingError) -> PrimaryKey {
-    let (name, count): (String, Int) = (try readString(), try readNarrow())
-    var key = PrimaryKey(
-      constraintName: name, hashColumnCount: count & ~(PrimaryKey.includesMark | PrimaryKey.tagsMark),
-      columns: try readArray(minimumSize: 2) { reader throws(CodingError) in
-        KeyColumn(column: try reader.readNarrow(), descending: try reader.readBool())
-      })
-    key.hashesTags = count & PrimaryKey.tagsMark != 0
-    if count & PrimaryKey.includesMark != 0 {
-      key.includes = try readArray { reader throws(CodingError) in try reader.readNarrow() }
-    }
-    return key
-  }
-
-  package mutating func readCheckConstraint() throws(CodingError) -> CheckConstraint {
-    var check = CheckConstraint(name: try readString(), expression: try readExpression(), sql: try readStoredSQL())
-    let marks = try readByte()
-    guard marks < 2 * CheckConstraint.notNullMark else { throw .malformed(what: "check") }
-    check.isValidated = marks & CheckConstraint.validatedMark != 0
-    check.isInherited = marks & CheckConstraint.inheritedMark != 0
-    check.isInheritable = marks & CheckConstraint.noInheritMark == 0
-    check.isEnforced = marks & CheckConstraint.notEnforcedMark == 0
-    check.isNotNull = marks & CheckConstraint.notNullMark != 0
-    return check
-  }
-
-  package mutating func readSequenceDescriptor() throws(CodingError) -> SequenceDescriptor {
-    let type = try readTypeKind()
-    let sequence = SequenceDescriptor(
-      type: type, start: try readSigned(), increment: try readSigned(), minimum: try readSigned(),
-      maximum: try readSigned(), cache: try readSequenceCache(), isCyclic: try readBool())
-    guard sequence.increment != 0, sequence.minimum <= sequence.maximum else { throw .malformed(what: "sequence") }
-    return sequence
-  }
-
-  private mutating func readSequenceCache() throws(CodingError) -> Int64? {
-    switch try readSigned() {
-    case 0: SequenceDescriptor.cacheStandard
-    case SequenceDescriptor.cacheStandard: nil
-    case let named: named
-    }
+    let ids = Set(columns.map(\.id))
+    try coder.require(ids.count == columns.count && !ids.contains(0), "column ids")
+    try coder.require(indexes.allSatisfy { $0.isConsistent(withColumnCount: columns.count) }, "index")
+    let positions = columns.indices
+    try coder.require(foreignKeys.allSatisfy { $0.columns.allSatisfy(positions.contains) }, "foreign key")
+    let laidOut = keyLayout.declaredKey + (keyLayout.distributionColumn.map { [$0] } ?? [])
+    try coder.require(laidOut.allSatisfy(positions.contains), "layout of a key")
+    let ruled = regionalRule.map { $0.positions + $0.numberedKeys.map(\.position) } ?? []
+    try coder.require(ruled.allSatisfy(positions.contains), "rule of a regional table")
   }
 }
 
-extension ColumnDescriptor {
-  fileprivate static let hiddenMark: UInt8 = 1
-  fileprivate static let filledMark: UInt8 = 2
-  fileprivate static let inheritedMark: UInt8 = 4
-  fileprivate static let virtualMark: UInt8 = 32
-  fileprivate static let notNullNameMark: UInt8 = 64
+extension ColumnDescriptor: Record {
+  package static var blank: Self { Self(id: 0, name: "", type: .unknown, isNotNull: false, defaultValue: nil) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&id)
+    try coder.field(&name)
+    try coder.field(&type)
+    try coder.field(&isNotNull)
+    try coder.field(&defaultValue)
+    try coder.flags(known: 1 | 2 | 4 | 32 | 64)
+    coder.flag(&isHidden, bit: 1)
+    if coder.has(bit: 2, if: readableFrom != .zero) { try coder.field(&readableFrom) }
+    coder.flag(&isInherited, bit: 4)
+    coder.flag(&isVirtual, bit: 32)
+    try coder.field(&notNullName, bit: 64)
+    try coder.field(&missingValue)
+    try coder.field(&domain)
+    try coder.objectID(&collation)
+  }
 }
 
-extension CheckConstraint {
-  fileprivate static let validatedMark: UInt8 = 1
-  fileprivate static let inheritedMark: UInt8 = 2
-  fileprivate static let noInheritMark: UInt8 = 4
-  fileprivate static let notEnforcedMark: UInt8 = 8
-  fileprivate static let notNullMark: UInt8 = 16
+extension CheckConstraint: Record {
+  package static var blank: Self { Self(name: "", expression: .blank, sql: "") }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&expression)
+    try coder.storedSQL(&sql)
+    try coder.flags(known: 31)
+    coder.flag(&isValidated, bit: 1)
+    coder.flag(&isInherited, bit: 2)
+    coder.flag(&isInheritable, unlessBit: 4)
+    coder.flag(&isEnforced, unlessBit: 8)
+    coder.flag(&isNotNull, bit: 16)
+  }
+}
+
+extension SequenceDescriptor: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&type)
+    try coder.field(&start)
+    try coder.field(&increment)
+    try coder.field(&minimum)
+    try coder.field(&maximum)
+    // Earlier releases have stored the standard size where none was named. So 0 stands for that size by name.
+    var size = cache == Self.cacheStandard ? 0 : cache ?? Self.cacheStandard
+    try coder.field(&size)
+    cache = size == 0 ? Self.cacheStandard : size == Self.cacheStandard ? nil : size
+    try coder.field(&isCyclic)
+    try coder.require(increment != 0 && minimum <= maximum, "sequence")
+  }
+}
+
+extension KeyColumn: Record {
+  package static var blank: Self { Self(column: 0, descending: false) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&column)
+    try coder.field(&descending)
+  }
+}
+
+extension PrimaryKey: Record {
+  package static var blank: Self { Self(constraintName: "", hashColumnCount: 0, columns: []) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&constraintName)
+    var marked = hashColumnCount | (includes.isEmpty ? 0 : Self.includesMark) | (hashesTags ? Self.tagsMark : 0)
+    try coder.field(&marked)
+    hashColumnCount = marked & ~(Self.includesMark | Self.tagsMark)
+    hashesTags = marked & Self.tagsMark != 0
+    try coder.field(&columns, minimumSize: 2)
+    if marked & Self.includesMark != 0 { try coder.field(&includes) }
+  }
 }
 
 extension PrimaryKey {
@@ -311,5 +164,29 @@ extension PrimaryKey {
   package func isConsistent(withColumnCount count: Int) -> Bool {
     !columns.isEmpty && (0...columns.count).contains(hashColumnCount) && (!hashesTags || hashColumnCount > 0)
       && columns.allSatisfy { (0..<count).contains($0.column) }
+  }
+}
+
+extension Expression {
+  /// What a blank record has in the place of an expression.
+  package static var blank: Self { .constant(.null, .unknown) }
+}
+
+extension Coder {
+  package mutating func comments(_ comments: inout [ObjectPart: String]) throws(CodingError) {
+    try parts(&comments, blank: "") { coder, text throws(CodingError) in try coder.field(&text) }
+  }
+
+  /// In the order of the parts' bytes, so that equal descriptors are equal bytes.
+  fileprivate mutating func parts<Value>(
+    _ values: inout [ObjectPart: Value], blank: Value, _ code: (inout Coder, inout Value) throws(CodingError) -> Void
+  ) throws(CodingError) {
+    var entries = values.map { (order: $0.key.encoded(), part: $0.key, value: $0.value) }
+      .sorted { $0.order.lexicographicallyPrecedes($1.order) }
+    try array(&entries, blank: ([], .whole, blank)) { coder, entry throws(CodingError) in
+      try coder.field(&entry.part)
+      try code(&coder, &entry.value)
+    }
+    for entry in entries where isReading { values[entry.part] = entry.value }
   }
 }

@@ -22,9 +22,7 @@ extension TableDescriptor {
       table.checks.removeAll { !checks.contains($0.name) }
       (table.version, table.isFrozen, table.triggers, table.partitionParts) = (0, false, [], [])
       (table.partIDs, table.partPlaces, table.comments, table.storedAccess) = ([:], [], [:], nil)
-      var writer = ByteWriter()
-      writer.write(table)
-      return writer.bytes
+      return table.encoded()
     }
     return essence(of: self) == essence(of: later)
   }

@@ -44,16 +44,13 @@ extension ByteWriter {
     }
     if statistics.groups.isEmpty { return }
     writeArray(statistics.groups) { writer, own in
-      writer.writeArray(own.columns) { $0.writeVarint(UInt64($1)) }
+      writer.write(own.columns)
       writer.write(own.distinctCount)
     }
   }
 
   private mutating func write(shares: CommonShares) {
-    writeArray(shares.byFingerprint.sorted { $0.key < $1.key }) { writer, own in
-      writer.writeVarint(UInt64(own.key))
-      writer.write(own.value)
-    }
+    write(shares.byFingerprint)
   }
 
   private mutating func write(values: ColumnStatistics) {
@@ -70,39 +67,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-  package mutating func readTableStatistics() throws(CodingError) -> TableStatistics {
-    let version = try readByte()
-    guard version & ~(derivedFlag | groupsFlag | sharesFlag) == SchemaFormat.version else {
-      throw .malformed(what: "format version of table statistics")
-    }
-    let hasShares = version & sharesFlag != 0
-    var statistics = TableStatistics(storage: try readStorageID(), rowCount: try readFigure(), columns: [:])
-    for _ in 0..<(try readCount()) {
-      let id: UInt16 = try readNarrow()
-      var column = try readColumnStatistics()
-      if hasShares { column.shares = try readShares() }
-      statistics.columns[id] = column
-    }
-    guard version & derivedFlag != 0 else { return statistics }
-    statistics.expressions = try readArray { reader throws(CodingError) in
-      var own = try reader.readExpressionStatistics()
-      guard hasShares else { return own }
-      own.values.shares = try reader.readShares()
-      own.termShares = try reader.readShares()
-      return own
-    }
-    statistics.dependencies = try readArray { reader throws(CodingError) in
-      ColumnDependency(of: try reader.readNarrow(), on: try reader.readNarrow(), degree: try reader.readFigure())
-    }
-    guard version & groupsFlag != 0 else { return statistics }
-    statistics.groups = try readArray { reader throws(CodingError) in
-      let columns = try reader.readArray { reader throws(CodingError) -> UInt16 in try reader.readNarrow() }
-      return ColumnGroup(columns, distinctCount: try reader.readFigure())
-    }
-    return statistics
-  }
-
-  private mutating func readExpressionStatistics() throws(CodingError) -> ExpressionStatistics {
+  fileprivate mutating func readExpressionStatistics() throws(CodingError) -> ExpressionStatistics {
     var own = ExpressionStatistics(try readExpression(), values: try readColumnStatistics())
     own.termKind = TermKind(rawValue: try readByte())
     for _ in 0..<(try readCount()) {
@@ -113,16 +78,16 @@ extension ByteReader {
     return own
   }
 
-  private mutating func readColumnStatistics() throws(CodingError) -> ColumnStatistics {
+  fileprivate mutating func readColumnStatistics() throws(CodingError) -> ColumnStatistics {
     ColumnStatistics(
       type: try readTypeKind(), nullFraction: try readFigure(), averageWidth: try readFigure(),
       distinctCount: try readFigure(),
       common: try readArray(minimumSize: 9) { reader throws(CodingError) in
         ColumnStatistics.CommonValue(value: try reader.readDatum(), fraction: try reader.readDouble())
-      }, bounds: try readArray { reader throws(CodingError) in try reader.readDatum() })
+      }, bounds: try read())
   }
 
-  private mutating func readShares() throws(CodingError) -> CommonShares {
+  fileprivate mutating func readShares() throws(CodingError) -> CommonShares {
     var shares = CommonShares()
     for _ in 0..<(try readCount()) {
       let fingerprint: UInt16 = try readNarrow()
@@ -131,9 +96,43 @@ extension ByteReader {
     return shares
   }
 
-  private mutating func readFigure() throws(CodingError) -> Double {
+  fileprivate mutating func readFigure() throws(CodingError) -> Double {
     let figure = try readDouble()
     guard figure.isFinite, figure >= 0 else { throw .malformed(what: "table statistics") }
     return figure
   }
+}
+
+extension TableStatistics: Coded {
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    let version = try reader.readByte()
+    guard version & ~(derivedFlag | groupsFlag | sharesFlag) == SchemaFormat.version else {
+      throw .malformed(what: "format version of table statistics")
+    }
+    let hasShares = version & sharesFlag != 0
+    self.init(storage: try reader.read(), rowCount: try reader.readFigure(), columns: [:])
+    for _ in 0..<(try reader.readCount()) {
+      let id: UInt16 = try reader.readNarrow()
+      var column = try reader.readColumnStatistics()
+      if hasShares { column.shares = try reader.readShares() }
+      columns[id] = column
+    }
+    guard version & derivedFlag != 0 else { return }
+    expressions = try reader.readArray { reader throws(CodingError) in
+      var own = try reader.readExpressionStatistics()
+      guard hasShares else { return own }
+      own.values.shares = try reader.readShares()
+      own.termShares = try reader.readShares()
+      return own
+    }
+    dependencies = try reader.readArray { reader throws(CodingError) in
+      ColumnDependency(of: try reader.readNarrow(), on: try reader.readNarrow(), degree: try reader.readFigure())
+    }
+    guard version & groupsFlag != 0 else { return }
+    groups = try reader.readArray { reader throws(CodingError) in
+      ColumnGroup(try reader.read(), distinctCount: try reader.readFigure())
+    }
+  }
+
+  package func write(to writer: inout ByteWriter) { writer.write(self) }
 }

@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Values
 
@@ -72,34 +71,5 @@ extension CatalogSnapshot {
 extension SQLError {
   package static func undefinedTablespace(_ name: String) -> SQLError {
     SQLError(.undefinedObject, "tablespace \"\(name)\" does not exist")
-  }
-}
-
-extension ByteWriter {
-  package mutating func write(_ change: TablespaceChange) {
-    switch change {
-    case .create(let options):
-      write(UInt8(1))
-      writeArray(options) { $0.write($1) }
-    case .set(let options):
-      write(UInt8(2))
-      writeArray(options) { $0.write($1) }
-    case .reset(let names):
-      write(UInt8(3))
-      writeArray(names) { $0.write($1) }
-    case .drop: write(UInt8(4))
-    }
-  }
-}
-
-extension ByteReader {
-  package mutating func readTablespaceChange() throws(CodingError) -> TablespaceChange {
-    switch try readByte() {
-    case 1: .create(try readTablespaceOptions())
-    case 2: .set(try readTablespaceOptions())
-    case 3: .reset(try readArray { reader throws(CodingError) in try reader.readString() })
-    case 4: .drop
-    default: throw .malformed(what: "tablespace change")
-    }
   }
 }

@@ -128,34 +128,11 @@ extension PlacementRule {
   }
 }
 
-extension ByteWriter {
-  package mutating func write(_ tablespace: TablespaceDescriptor) {
-    write(SchemaFormat.version)
-    writeVarint(UInt64(tablespace.id.rawValue))
-    write(tablespace.name)
-    writeArray(tablespace.options) { $0.write($1) }
-  }
+extension TablespaceOption: Record {
+  package static var blank: Self { Self(name: "", value: "") }
 
-  package mutating func write(_ option: TablespaceOption) {
-    write(option.name)
-    write(option.value)
-  }
-}
-
-extension ByteReader {
-  package mutating func readTablespaceDescriptor() throws(CodingError) -> TablespaceDescriptor {
-    try readFormat(SchemaFormat.version, of: "tablespace")
-    let (id, name, options) = (try readTableID(), try readString(), try readTablespaceOptions())
-    do throws(SQLError) {
-      return try TablespaceDescriptor(id: id, name: name, options: options)
-    } catch {
-      throw .malformed(what: "tablespace: \(error.message)")
-    }
-  }
-
-  package mutating func readTablespaceOptions() throws(CodingError) -> [TablespaceOption] {
-    try readArray(minimumSize: 2) { reader throws(CodingError) in
-      TablespaceOption(name: try reader.readString(), value: try reader.readString())
-    }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&value)
   }
 }

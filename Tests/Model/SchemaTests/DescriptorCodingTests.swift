@@ -23,9 +23,9 @@ import Values
     writer.write(Make.tablet)
     writer.write(Make.node)
     var reader = ByteReader(writer.bytes)
-    #expect("\(try reader.readTableDescriptor())" == "\(Make.everything)")
-    #expect(try reader.readTabletDescriptor() == Make.tablet)
-    #expect(try reader.readNodeDescriptor() == Make.node)
+    #expect("\(try reader.read(TableDescriptor.self))" == "\(Make.everything)")
+    #expect(try reader.read(TabletDescriptor.self) == Make.tablet)
+    #expect(try reader.read(NodeDescriptor.self) == Make.node)
     #expect(reader.isAtEnd)
   }
 
@@ -53,7 +53,7 @@ import Values
     writer.bytes[0] = 1
     #expect(throws: CodingError.malformed(what: "format version of table")) {
       var reader = ByteReader(writer.bytes)
-      _ = try reader.readTableDescriptor()
+      _ = try reader.read(TableDescriptor.self)
     }
   }
 
@@ -70,7 +70,7 @@ import Values
       writer.write(table)
       #expect(throws: CodingError.self) {
         var reader = ByteReader(writer.bytes)
-        _ = try reader.readTableDescriptor()
+        _ = try reader.read(TableDescriptor.self)
       }
     }
   }

@@ -39,7 +39,7 @@ struct HashTagTests {
     var writer = ByteWriter()
     writer.write(table)
     var reader = ByteReader(writer.bytes)
-    #expect(try key("{a}b", in: reader.readTableDescriptor()) == key("{a}b", in: table))
+    #expect(try key("{a}b", in: reader.read(TableDescriptor.self)) == key("{a}b", in: table))
   }
 
   @Test("is not split within a tag for its load")

@@ -159,13 +159,13 @@ private struct Message: CustomTestStringConvertible {
   static var all: [Message] {
     Sample.reads.map { Message("read", $0, { $0.write($1) }, { try $0.readTableRead() }) }
       + Sample.mutations.map { Message("mutation", $0, { $0.write($1) }, { try $0.readTableMutation() }) }
-      + Sample.changes.map { Message("change", $0, { $0.write($1) }, { try $0.readCatalogChange() }) }
+      + Sample.changes.map { Message("change", $0, { $0.write($1) }, { try $0.read(CatalogChange.self) }) }
       + [
-        Message("status", Sample.status, { $0.write($1) }, { try $0.readClusterStatus() }),
+        Message("status", Sample.status, { $0.write($1) }, { try $0.read(ClusterStatus.self) }),
         Message("result", Sample.result, { $0.write($1) }, { try $0.readMutationResult() }),
         Message(
           "change result", CatalogChangeResult.done(skipped: [TableName(schema: "a", name: "b")]),
-          { $0.write($1) }, { try $0.readCatalogChangeResult() }),
+          { $0.write($1) }, { try $0.read(CatalogChangeResult.self) }),
         Message("rows", Sample.result.returned, { $0.write($1) }, { try $0.readRows() }),
       ]
   }
@@ -188,13 +188,10 @@ private struct Message: CustomTestStringConvertible {
     (status.start, status.stateChange, status.transactionStart) = (1, 3, 2)
     status.clientAddress = "::1"
     for status in [status, SessionStatus(processID: -1)] {
-      var writer = ByteWriter()
-      status.write(to: &writer)
-      var reader = ByteReader(writer.bytes)
-      #expect(try SessionStatus(from: &reader) == status)
-      for count in 0..<writer.bytes.count {
-        var cut = ByteReader(Array(writer.bytes.prefix(count)))
-        #expect(throws: CodingError.self) { try SessionStatus(from: &cut) }
+      let bytes = SessionList([status]).encoded()
+      #expect(try SessionList(decoding: bytes).sessions == [status])
+      for count in 0..<bytes.count {
+        #expect(throws: CodingError.self) { try SessionList(decoding: Array(bytes.prefix(count))) }
       }
     }
     #expect(ProcessID.node(of: 3 << 20 | 7) == NodeID(3))

@@ -16,8 +16,8 @@ extension Sample {
     table.keyLayout.hasProxyLocks = true
     return [
       try Sample(
-        "node with an epoch of read leases", node, write: { $0.write($1) }, read: { try $0.readNodeDescriptor() }),
-      try Sample("table with proxy locks", table, write: { $0.write($1) }, read: { try $0.readTableDescriptor() }),
+        "node with an epoch of read leases", node, write: { $0.write($1) }, read: { try $0.read(NodeDescriptor.self) }),
+      try Sample("table with proxy locks", table, write: { $0.write($1) }, read: { try $0.read(TableDescriptor.self) }),
       Sample("holders of read leases", bytes: LeaseRoll(epochs: [NodeID(1): 0, NodeID(4): 3]).encoded()) {
         try LeaseRoll(decoding: $0).encoded()
       },
@@ -49,7 +49,7 @@ extension Sample {
       try Sample("notice of writes", notice, write: { $1.write(to: &$0) }, read: { try WriteNotice(from: &$0) }),
       try Sample(
         "end of read leases", CatalogChange.endReadLeases(of: NodeID(4), epoch: 3), write: { $0.write($1) },
-        read: { try $0.readCatalogChange() }),
+        read: { try $0.read(CatalogChange.self) }),
       Sample("proxy locks", bytes: request.encoded()) { try MutateRequest(decoding: $0).encoded() },
     ]
   }

@@ -253,7 +253,7 @@ extension Sample {
       Sample("sequence request", bytes: sequence.encoded()) { try SequenceRequest(decoding: $0).encoded() },
       Sample(
         "cluster status", ClusterStatus(nodes: [node], tablets: [tablet]), write: { $0.write($1) },
-        read: { try $0.readClusterStatus() }),
+        read: { try $0.read(ClusterStatus.self) }),
       Sample(
         "channel message", ChannelMessage(database: "d", channel: "c", payload: "p", processID: 5),
         write: { $1.write(to: &$0) }, read: { try ChannelMessage(from: &$0) }),

@@ -1,4 +1,3 @@
-package import Coding
 import Synchronization
 
 /// A way to order texts, and to tell which of them are equal.
@@ -98,24 +97,5 @@ package final class Collation: Sendable {
   /// By the rules of its language; nil for a collation without one.
   package func changingCase(of text: String, to letters: LetterCase) -> String? {
     definition.locale.map { letters.applied(to: text, locale: $0) }
-  }
-}
-
-extension ByteWriter {
-  package mutating func write(_ collation: Collation.Definition) {
-    writeVarint(UInt64(collation.oid))
-    writeOptional(collation.locale) { $0.write($1) }
-    write(collation.isDeterministic)
-    write(collation.version)
-  }
-}
-
-extension ByteReader {
-  package mutating func readCollation() throws(CodingError) -> Collation.Definition {
-    guard let oid = UInt32(exactly: try readVarint()) else { throw .malformed(what: "collation") }
-    return Collation.Definition(
-      oid: renumbering?.id(oid) ?? oid,
-      locale: try readOptional { reader throws(CodingError) in try reader.readString() },
-      isDeterministic: try readBool(), version: try readString())
   }
 }

@@ -62,11 +62,3 @@ extension ByteWriter {
     writeRaw(document)
   }
 }
-
-extension ByteReader {
-  mutating func readJSONB() throws(CodingError) -> JSONB {
-    let count = try readCount()
-    defer { position += count }
-    return try JSONB(stored: bytes.span.extracting(position..<position + count))
-  }
-}

@@ -25,6 +25,28 @@ extension Accumulator {
   func isSameForm(as other: Accumulator) -> Bool { tag == other.tag }
 
   fileprivate static func tag(of accumulator: Accumulator) -> UInt8 { accumulator.tag }
+
+  /// The bytes of an `AggregateState`: a version, the accumulator, and the rows that the state keeps.
+  func encodedState(keeping rows: [Row]) -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 24)
+    writer.write(Format.aggregateState.version)
+    writer.write(self)
+    writer.writeArray(rows) { writer, row in for value in row { writer.write(value) } }
+    return writer.bytes
+  }
+
+  static func decodeState(_ bytes: [UInt8], rowWidth: Int) throws(CodingError) -> (Accumulator, rows: [Row]) {
+    var reader = ByteReader(bytes)
+    try reader.readFormat(Format.aggregateState.version, of: "partial aggregate")
+    let accumulator = try reader.readAccumulator()
+    let rows = try reader.readArray(minimumSize: rowWidth) { (reader) throws(CodingError) -> Row in
+      var row: Row = []
+      for _ in 0..<rowWidth { row.append(try reader.readDatum()) }
+      return row
+    }
+    guard reader.isAtEnd else { throw .malformed(what: "length of a partial aggregate") }
+    return (accumulator, rows)
+  }
 }
 
 extension ByteWriter {

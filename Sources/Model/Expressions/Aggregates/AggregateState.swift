@@ -1,4 +1,3 @@
-import Coding
 import Values
 
 /// One aggregate of one group while rows come in: at a tablet over its rows, at the gateway over the tablets' states.
@@ -186,16 +185,8 @@ package struct AggregateState: Sendable {
 // MARK: - As a value in a row
 
 extension AggregateState {
-  private static let formatVersion = Format.aggregateState.version
-
   /// The state as it travels in a row from a tablet to the gateway.
-  package var encoded: Datum {
-    var writer = ByteWriter(reservingCapacity: 24)
-    writer.write(AggregateState.formatVersion)
-    writer.write(accumulator)
-    writer.writeArray(keptRows) { writer, row in for value in row { writer.write(value) } }
-    return .bytes(writer.bytes)
-  }
+  package var encoded: Datum { .bytes(accumulator.encodedState(keeping: keptRows)) }
 
   /// Reads a state of the same call.
   /// - Throws: XX001 for bytes that no state of this call has.
@@ -204,16 +195,8 @@ extension AggregateState {
     let failure = SQLError(.dataCorrupted, "malformed partial aggregate")
     guard case .bytes(let bytes) = encoded else { throw failure }
     do {
-      var reader = ByteReader(bytes)
-      guard try reader.readByte() == AggregateState.formatVersion else { throw failure }
-      let read = try reader.readAccumulator()
-      let width = 2 + order.count
-      let rows = try reader.readArray(minimumSize: width) { (reader) throws(CodingError) -> Row in
-        var row: Row = []
-        for _ in 0..<width { row.append(try reader.readDatum()) }
-        return row
-      }
-      guard reader.isAtEnd, read.isSameForm(as: accumulator) else { throw failure }
+      let (read, rows) = try Accumulator.decodeState(bytes, rowWidth: 2 + order.count)
+      guard read.isSameForm(as: accumulator) else { throw failure }
       accumulator = read
       if case .elements(let values) = read { heapBytes = Self.heapBytes(of: values) }
       switch kept {

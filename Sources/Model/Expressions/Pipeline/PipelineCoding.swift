@@ -102,3 +102,46 @@ extension ByteReader {
     return limit
   }
 }
+
+extension RowPipeline: Coded {
+  public init(from reader: inout ByteReader) throws(CodingError) { self = try reader.readRowPipeline() }
+  public func write(to writer: inout ByteWriter) { writer.write(self) }
+}
+
+extension ValueQuery {
+  /// - Parameter inputs: the values of the parameters that the stages read.
+  /// - Parameter isStable: whether the stages depend on settings.
+  package static func expression(
+    _ stages: [Stage], yielding result: Result, _ type: SQLType, inputs: [Expression], isStable: Bool
+  ) -> Expression {
+    var coded = ByteWriter()
+    coded.write(result.rawValue)
+    coded.write(type)
+    coded.writeArray(stages) { writer, stage in
+      writer.writeArray(stage.expansions) { writer, expansion in
+        writer.write(expansion.call)
+        writer.writeCount(expansion.columns.lowerBound)
+        writer.writeCount(expansion.columns.count)
+      }
+      writer.write(stage.hasOrdinality)
+      writer.write(stage.pipeline)
+    }
+    return .call(isStable ? .stableValueQuery : .valueQuery, [.constant(.bytes(coded.bytes), .bytea)] + inputs, type)
+  }
+
+  package init(_ bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    guard let result = Result(rawValue: try reader.readByte()) else { throw .malformed(what: "result of a query") }
+    self.result = result
+    type = try reader.readType()
+    stages = try reader.readArray { reader throws(CodingError) in
+      let expansions = try reader.readArray { reader throws(CodingError) in
+        let (call, first, count) = (try reader.readExpression(), try reader.readVarint(), try reader.readVarint())
+        guard first < 1 << 12, count < 1 << 12 else { throw CodingError.malformed(what: "columns of a function") }
+        return Expansion(call, columns: Int(first)..<Int(first + count))
+      }
+      let hasOrdinality = try reader.readBool()
+      return Stage(try reader.readRowPipeline(), after: expansions, hasOrdinality: hasOrdinality)
+    }
+  }
+}

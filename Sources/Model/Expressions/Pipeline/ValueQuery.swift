@@ -1,4 +1,3 @@
-import Coding
 import Values
 
 /// A query that reads no table, such as `SELECT array_agg(lower(x)) FROM unnest($1) x`, in a form that an expression can hold.
@@ -35,42 +34,6 @@ package struct ValueQuery: Sendable {
   package let stages: [Stage]
   package let result: Result
   package let type: SQLType
-
-  /// - Parameter inputs: the values of the parameters that the stages read.
-  /// - Parameter isStable: whether the stages depend on settings.
-  package static func expression(
-    _ stages: [Stage], yielding result: Result, _ type: SQLType, inputs: [Expression], isStable: Bool
-  ) -> Expression {
-    var coded = ByteWriter()
-    coded.write(result.rawValue)
-    coded.write(type)
-    coded.writeArray(stages) { writer, stage in
-      writer.writeArray(stage.expansions) { writer, expansion in
-        writer.write(expansion.call)
-        writer.writeCount(expansion.columns.lowerBound)
-        writer.writeCount(expansion.columns.count)
-      }
-      writer.write(stage.hasOrdinality)
-      writer.write(stage.pipeline)
-    }
-    return .call(isStable ? .stableValueQuery : .valueQuery, [.constant(.bytes(coded.bytes), .bytea)] + inputs, type)
-  }
-
-  package init(_ bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    guard let result = Result(rawValue: try reader.readByte()) else { throw .malformed(what: "result of a query") }
-    self.result = result
-    type = try reader.readType()
-    stages = try reader.readArray { reader throws(CodingError) in
-      let expansions = try reader.readArray { reader throws(CodingError) in
-        let (call, first, count) = (try reader.readExpression(), try reader.readVarint(), try reader.readVarint())
-        guard first < 1 << 12, count < 1 << 12 else { throw CodingError.malformed(what: "columns of a function") }
-        return Expansion(call, columns: Int(first)..<Int(first + count))
-      }
-      let hasOrdinality = try reader.readBool()
-      return Stage(try reader.readRowPipeline(), after: expansions, hasOrdinality: hasOrdinality)
-    }
-  }
 
 }
 

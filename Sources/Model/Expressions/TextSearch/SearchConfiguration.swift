@@ -53,11 +53,7 @@ package struct SearchConfiguration: Sendable {
   /// The further arguments of a call.
   /// - Parameter type: `regconfig` or `regdictionary`.
   package static func arguments(for objects: [(oid: UInt32, SearchConfiguration)], as type: TypeKind) -> [Expression] {
-    let definitions = objects.map { _, configuration -> Datum in
-      var writer = ByteWriter()
-      for kind in TokenKind.allCases { writer.writeArray(configuration.dictionaries[kind] ?? []) { $0.write($1) } }
-      return .bytes(writer.bytes)
-    }
+    let definitions = objects.map { Datum.bytes($1.encoded()) }
     let lists: [([Datum], TypeKind)] = [(objects.map { .oid($0.oid) }, type), (definitions, .bytea)]
     return lists.map { .constant(.array(ArrayValue($0, of: $1)), SQLType($1.array ?? $1)) }
   }
@@ -73,7 +69,8 @@ package struct SearchConfiguration: Sendable {
       definition = zip(ids.elements, definitions.elements).first { (try? $0.0.integer()) == Int64(oid) }?.1
     }
     if case .bytes(let bytes)? = definition {
-      try self.init(coded: bytes)
+      guard let own = try? Self(decodingStartOf: bytes) else { throw Datum.mismatch("a text search configuration") }
+      self = own
     } else if type == .regconfig, let known = Self.builtIn[oid] {
       self = known
     } else if type == .regdictionary, let language = SearchLanguage.with(oid: oid, as: type) {
@@ -85,15 +82,6 @@ package struct SearchConfiguration: Sendable {
     }
   }
 
-  private init(coded bytes: [UInt8]) throws(SQLError) {
-    var reader = ByteReader(bytes)
-    dictionaries = [:]
-    do throws(CodingError) {
-      for kind in TokenKind.allCases {
-        dictionaries[kind] = try reader.readArray { reader throws(CodingError) in try reader.readSearchDictionary() }
-      }
-    } catch { throw Datum.mismatch("a text search configuration") }
-  }
 }
 
 extension BuiltinFunction {
@@ -101,25 +89,23 @@ extension BuiltinFunction {
   package var takesSearchObject: Bool { argumentTypes.first?.isSearchName == true }
 }
 
-extension ByteWriter {
-  package mutating func write(_ dictionary: SearchDictionary) {
-    writeVarint(UInt64(dictionary.oid))
-    write(dictionary.template.rawValue)
-    write(dictionary.stemmer)
-    write(dictionary.stopWords)
-    write(dictionary.accepts)
+extension SearchDictionary: Record {
+  package static var blank: Self { Self(Template.simple) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&oid)
+    try coder.byte(&template)
+    try coder.field(&stemmer)
+    try coder.field(&stopWords)
+    try coder.field(&accepts)
   }
 }
 
-extension ByteReader {
-  package mutating func readSearchDictionary() throws(CodingError) -> SearchDictionary {
-    guard let oid = UInt32(exactly: try readVarint()),
-      let template = SearchDictionary.Template(rawValue: try readByte())
-    else { throw .malformed(what: "text search dictionary") }
-    var dictionary = SearchDictionary(template)
-    (dictionary.oid, dictionary.stemmer, dictionary.stopWords) = (oid, try readString(), try readString())
-    dictionary.accepts = try readBool()
-    return dictionary
+extension SearchConfiguration: Record {
+  package static var blank: Self { Self([:]) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    for kind in TokenKind.allCases { try coder.field(&dictionaries[kind, default: []]) }
   }
 }
 

@@ -3,112 +3,96 @@ import Expressions
 import Keys
 import Values
 
-extension ByteWriter {
-  mutating func write(_ auxiliary: Auxiliary) {
-    write(auxiliary.name)
-    writeArray(auxiliary.needs) { $0.write(object: $1) }
-    switch auxiliary.definition {
-    case .configuration(let mappings):
-      write(UInt8(1))
-      for kind in TokenKind.allCases { writeArray(mappings[kind] ?? []) { $0.write(object: $1) } }
-    case .dictionary(let dictionary, let options):
-      write(UInt8(2))
-      write(dictionary)
-      writeArray(options) { writer, option in
-        writer.write(option.name)
-        writer.write(option.value)
-      }
-    case .operator(let own):
-      write(UInt8(3))
-      writeOptional(own.left) { $0.write($1) }
-      write(own.right)
-      write(object: own.function)
-      for name in [own.commutator, own.negator] { write(name) }
-      for function in [own.restriction, own.join] { writeVarint(UInt64(function)) }
-      for flag in [own.hashes, own.merges] { write(flag) }
-    case .cast(let own):
-      write(UInt8(4))
-      write(own.source)
-      write(own.target)
-      writeOptional(own.function) { $0.write(object: $1) }
-      write(own.context.rawValue)
-    case .publication(let own):
-      write(UInt8(5))
-      write(own)
-    case .publicationMember(let own):
-      write(UInt8(6))
-      write(own)
-    case .subscription(let own):
-      write(UInt8(7))
-      write(own)
-    case .statistics(let own):
-      write(UInt8(8))
-      write(own)
-    case .eventTrigger(let own):
-      write(UInt8(9))
-      write(own)
-    }
-  }
+extension Auxiliary: Record {
+  package static var blank: Self { Self(name: "", .configuration([:])) }
 
-  mutating func write(_ range: RangeDescriptor) {
-    write(range.subtype)
-    writeOptional(range.difference) { $0.write(object: $1) }
-    write(range.multirangeName)
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&needs)
+    try coder.field(&definition)
   }
-
-  private mutating func write(object id: TableID) { writeVarint(UInt64(id.rawValue)) }
 }
 
-extension ByteReader {
-  mutating func readAuxiliary() throws(CodingError) -> Auxiliary {
-    let (name, needs) = (try readString(), try readObjects())
-    return Auxiliary(name: name, try readAuxiliaryDefinition(), needs: needs)
-  }
-
-  private mutating func readAuxiliaryDefinition() throws(CodingError) -> Auxiliary.Definition {
-    switch try readByte() {
+extension Auxiliary.Definition: Coded {
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    switch try reader.readByte() {
     case 1:
       var mappings: [TokenKind: [TableID]] = [:]
-      for kind in TokenKind.allCases { mappings[kind] = try readObjects() }
-      return .configuration(mappings.filter { !$0.value.isEmpty })
+      for kind in TokenKind.allCases { mappings[kind] = try reader.read([TableID].self) }
+      self = .configuration(mappings.filter { !$0.value.isEmpty })
     case 2:
-      let dictionary = try readSearchDictionary()
-      let options = try readArray(minimumSize: 2) { reader throws(CodingError) -> Auxiliary.Option in
+      let dictionary = try SearchDictionary(from: &reader)
+      let options = try reader.readArray(minimumSize: 2) { reader throws(CodingError) -> Auxiliary.Option in
         (try reader.readString(), try reader.readString())
       }
-      return .dictionary(dictionary, options: options)
-    case 3:
-      let left = try readOptional { reader throws(CodingError) in try reader.readSQLType() }
-      var own = OperatorDescriptor(left: left, right: try readSQLType(), function: try readTableID())
-      (own.commutator, own.negator) = (try readString(), try readString())
-      own.restriction = try readNarrow()
-      own.join = try readNarrow()
-      (own.hashes, own.merges) = (try readBool(), try readBool())
-      return .operator(own)
-    case 4:
-      let (source, target, function) = (try readSQLType(), try readSQLType(), try readOptionalObject())
-      guard let context = CastContext(rawValue: try readByte()) else { throw .malformed(what: "context of a cast") }
-      return .cast(CastDescriptor(source: source, target: target, function: function, context: context))
-    case 5: return .publication(try readPublication())
-    case 6: return .publicationMember(try readPublicationMember())
-    case 7: return .subscription(try readSubscription())
-    case 8: return .statistics(try readStatisticsObject())
-    case 9: return .eventTrigger(try readEventTrigger())
+      self = .dictionary(dictionary, options: options)
+    case 3: self = .operator(try reader.read())
+    case 4: self = .cast(try reader.read())
+    case 5: self = .publication(try reader.read())
+    case 6: self = .publicationMember(try reader.read())
+    case 7: self = .subscription(try reader.read())
+    case 8: self = .statistics(try reader.read())
+    case 9: self = .eventTrigger(try reader.read())
     default: throw .malformed(what: "kind of an auxiliary object")
     }
   }
 
-  mutating func readRangeDescriptor() throws(CodingError) -> RangeDescriptor {
-    let subtype = try readTypeKind()
-    guard TypeKind.ownSubtypes.contains(subtype) else { throw .malformed(what: "subtype of a range") }
-    return RangeDescriptor(subtype: subtype, difference: try readOptionalObject(), multirangeName: try readString())
+  package func write(to writer: inout ByteWriter) {
+    switch self {
+    case .configuration(let mappings):
+      writer.write(tag: 1)
+      for kind in TokenKind.allCases { writer.write(mappings[kind, default: []]) }
+    case .dictionary(let dictionary, let options):
+      writer.write(tag: 2, dictionary)
+      writer.writeArray(options) { writer, option in
+        writer.write(option.name)
+        writer.write(option.value)
+      }
+    case .operator(let own): writer.write(tag: 3, own)
+    case .cast(let own): writer.write(tag: 4, own)
+    case .publication(let own): writer.write(tag: 5, own)
+    case .publicationMember(let own): writer.write(tag: 6, own)
+    case .subscription(let own): writer.write(tag: 7, own)
+    case .statistics(let own): writer.write(tag: 8, own)
+    case .eventTrigger(let own): writer.write(tag: 9, own)
+    }
   }
+}
 
-  private mutating func readObjects() throws(CodingError) -> [TableID] {
-    try readArray { reader throws(CodingError) in try reader.readTableID() }
+extension OperatorDescriptor: Record {
+  package static var blank: Self { Self(left: nil, right: .unknown, function: TableID(0)) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&left)
+    try coder.field(&right)
+    try coder.field(&function)
+    try coder.field(&commutator)
+    try coder.field(&negator)
+    try coder.field(&restriction)
+    try coder.field(&join)
+    try coder.field(&hashes)
+    try coder.field(&merges)
   }
+}
 
-  private mutating func readOptionalObject() throws(CodingError) -> TableID? {
-    try readOptional { reader throws(CodingError) in try reader.readTableID() }
+extension CastDescriptor: Record {
+  package static var blank: Self { Self(source: .unknown, target: .unknown, function: nil, context: .explicit) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&source)
+    try coder.field(&target)
+    try coder.field(&function)
+    try coder.byte(&context)
+  }
+}
+
+extension RangeDescriptor: Record {
+  package static var blank: Self { Self(subtype: .int8, difference: nil, multirangeName: "") }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&subtype)
+    try coder.require(TypeKind.ownSubtypes.contains(subtype), "subtype of a range")
+    try coder.field(&difference)
+    try coder.field(&multirangeName)
   }
 }

@@ -4,14 +4,14 @@ import Values
 
 /// A function that runs around the definitions of a database (PostgreSQL manual, chapter 40).
 package struct EventTrigger: Sendable {
-  package enum Event: String, Sendable {
+  package enum Event: String, Coded, Sendable {
     case start = "ddl_command_start"
     case drop = "sql_drop"
     case end = "ddl_command_end"
   }
 
   /// The raw value is that of `evtenabled`.
-  package enum Firing: String, Sendable {
+  package enum Firing: String, Coded, Sendable {
     case origin = "O"
     case replica = "R"
     case always = "A"
@@ -67,27 +67,13 @@ extension FunctionDescriptor {
   private static let eventParameters = ["tg_event", "tg_tag"]
 }
 
-extension ByteWriter {
-  mutating func write(_ trigger: EventTrigger) {
-    write(trigger.event.rawValue)
-    writeVarint(UInt64(trigger.function.rawValue))
-    writeArray(trigger.tags) { $0.write($1) }
-    write(trigger.firing.rawValue)
-  }
-}
+extension EventTrigger: Record {
+  package static var blank: Self { Self(event: .start, function: TableID(0), tags: []) }
 
-extension ByteReader {
-  mutating func readEventTrigger() throws(CodingError) -> EventTrigger {
-    guard let event = EventTrigger.Event(rawValue: try readString()) else {
-      throw .malformed(what: "event of a trigger")
-    }
-    let function = try readTableID()
-    let tags = try readArray { reader throws(CodingError) in try reader.readString() }
-    guard let firing = EventTrigger.Firing(rawValue: try readString()) else {
-      throw .malformed(what: "state of an event trigger")
-    }
-    var trigger = EventTrigger(event: event, function: function, tags: tags)
-    trigger.firing = firing
-    return trigger
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&event)
+    try coder.field(&function)
+    try coder.field(&tags)
+    try coder.field(&firing)
   }
 }

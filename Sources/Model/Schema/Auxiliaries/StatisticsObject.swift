@@ -46,23 +46,21 @@ extension CatalogSnapshot {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ object: StatisticsObject) {
-    writeVarint(UInt64(object.table.rawValue))
-    for texts in [object.columns, object.expressions, object.expressionColumns] { writeArray(texts) { $0.write($1) } }
-    for kind in StatisticsObject.Kind.allCases { write(object.kinds.contains(kind)) }
-    writeOptional(object.target) { $0.writeVarint(UInt64($1)) }
-  }
-}
+extension StatisticsObject: Record {
+  package static var blank: Self { Self(on: TableID(0)) }
 
-extension ByteReader {
-  mutating func readStatisticsObject() throws(CodingError) -> StatisticsObject {
-    var object = StatisticsObject(on: try readTableID())
-    object.columns = try readArray { reader throws(CodingError) in try reader.readString() }
-    object.expressions = try readArray { reader throws(CodingError) in try reader.readStoredSQL() }
-    object.expressionColumns = try readArray { reader throws(CodingError) in try reader.readString() }
-    for kind in StatisticsObject.Kind.allCases where try readBool() { object.kinds.append(kind) }
-    object.target = try readOptional { reader throws(CodingError) -> UInt16 in try reader.readNarrow() }
-    return object
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&table)
+    try coder.field(&columns)
+    try coder.storedSQL(&expressions)
+    try coder.field(&expressionColumns)
+    let asked = kinds
+    kinds = []
+    for kind in Kind.allCases {
+      var isAsked = asked.contains(kind)
+      try coder.field(&isAsked)
+      if isAsked { kinds.append(kind) }
+    }
+    try coder.field(&target)
   }
 }

@@ -2,7 +2,9 @@ import Coding
 
 /// What an index has beyond a btree: another access method, an exclusion constraint, or operator classes and options to show.
 package struct IndexMethod: Sendable {
-  package enum Name: String, Sendable, CaseIterable { case btree, hash, gist, gin, spgist, brin, bloom, hnsw, ivfflat }
+  package enum Name: String, Coded, Sendable, CaseIterable {
+    case btree, hash, gist, gin, spgist, brin, bloom, hnsw, ivfflat
+  }
 
   package struct Key: Sendable {
     /// `pg_opclass.oid`.
@@ -29,9 +31,6 @@ package struct IndexMethod: Sendable {
   /// Whether it keeps a key `WITHOUT OVERLAPS`. That is an exclusion constraint whose last key is a range, and never an empty one.
   package var isTemporal = false
 
-  /// A bit of the stored kind of terms of each key.
-  fileprivate static let temporalMark: UInt8 = 128
-
   package init(name: Name, keys: [Key], options: [String]) {
     self.name = name
     self.keys = keys
@@ -55,37 +54,23 @@ extension IndexDescriptor {
   package var leadingKeyCount: Int { keys.count - (method?.keys.count ?? keys.count) }
 }
 
-extension ByteWriter {
-  mutating func write(_ method: IndexMethod) {
-    write(method.name.rawValue)
-    writeArray(method.keys) { writer, key in
-      writer.writeVarint(UInt64(key.operatorClass))
-      writer.writeArray(key.options) { $0.write($1) }
-      writer.write(key.terms.rawValue | (method.isTemporal ? IndexMethod.temporalMark : 0))
-      writer.writeOptional(key.exclusionOperator) { $0.write($1) }
-    }
-    writeArray(method.options) { $0.write($1) }
-  }
-}
+extension IndexMethod: Record {
+  package static var blank: Self { Self(name: .btree, keys: [], options: []) }
 
-extension ByteReader {
-  mutating func readIndexMethod() throws(CodingError) -> IndexMethod {
-    func text(_ reader: inout Self) throws(CodingError) -> String { try reader.readString() }
-    guard let name = IndexMethod.Name(rawValue: try readString()) else { throw .malformed(what: "index method") }
-    var isTemporal = false
-    let keys = try readArray { reader throws(CodingError) -> IndexMethod.Key in
-      let operatorClass: UInt32 = try reader.readNarrow()
-      let options = try reader.readArray(text)
-      let marked = try reader.readByte()
-      isTemporal = marked & IndexMethod.temporalMark != 0
-      guard let terms = TermKind(rawValue: marked & ~IndexMethod.temporalMark) else {
-        throw .malformed(what: "index terms")
-      }
-      return IndexMethod.Key(
-        operatorClass: operatorClass, options: options, terms: terms, exclusionOperator: try reader.readOptional(text))
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    // Each key repeats this flag beside its kind of terms.
+    var isMarked = isTemporal
+    let blankKey = Key(operatorClass: 0, options: [], terms: .value, exclusionOperator: nil)
+    try coder.array(&keys, blank: blankKey) { coder, key throws(CodingError) in
+      try coder.field(&key.operatorClass)
+      try coder.field(&key.options)
+      try coder.flags(known: 255)
+      try coder.bits(&key.terms, mask: 127)
+      coder.flag(&isMarked, bit: 128)
+      try coder.field(&key.exclusionOperator)
     }
-    var method = IndexMethod(name: name, keys: keys, options: try readArray(text))
-    method.isTemporal = isTemporal
-    return method
+    isTemporal = isMarked
+    try coder.field(&options)
   }
 }

@@ -24,18 +24,11 @@ extension ObjectTraits {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ expiry: Expiry) {
-    writeOptional(expiry.schedule) { $0.write($1) }
-    write(expiry.isPaused)
-  }
-}
+extension Expiry: Record {
+  package static var blank: Self { Self() }
 
-extension ByteReader {
-  mutating func readExpiry() throws(CodingError) -> Expiry {
-    var expiry = Expiry()
-    expiry.schedule = try readOptional { reader throws(CodingError) in try reader.readString() }
-    expiry.isPaused = try readBool()
-    return expiry
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&schedule)
+    try coder.field(&isPaused)
   }
 }

@@ -1,4 +1,3 @@
-import Coding
 import Keys
 
 /// A place in the list of a partitioned table's indexes and constraints.
@@ -45,26 +44,5 @@ extension TableDescriptor {
       }
     }
     partPlaces = places == now.map { .held($0.id) } ? [] : places
-  }
-}
-
-extension ByteWriter {
-  mutating func write(_ place: PartPlace) {
-    switch place {
-    case .held(let id):
-      write(true)
-      writeVarint(UInt64(id.rawValue))
-    case .vacant(let scope):
-      write(false)
-      writeArray(scope?.numbers ?? []) { $0.writeFixed(UInt16(bitPattern: $1)) }
-    }
-  }
-}
-
-extension ByteReader {
-  mutating func readPartPlace() throws(CodingError) -> PartPlace {
-    if try readBool() { return .held(try readTableID()) }
-    let numbers = try readArray { reader throws(CodingError) in Int16(bitPattern: try reader.readFixed()) }
-    return .vacant(numbers.isEmpty ? nil : PartitionScope(numbers: numbers))
   }
 }

@@ -77,13 +77,12 @@ extension IndexDescriptor {
   /// Whether both have the same entries, and demand the same of them.
   package func isSame(as other: IndexDescriptor) -> Bool {
     func definition(_ index: IndexDescriptor) -> [UInt8] {
-      var (bare, writer) = (index, ByteWriter())
+      var bare = index
       (bare.relation, bare.name, bare.state, bare.readableFrom) = (TableID(0), "", .ready, .zero)
       (bare.isConstraint, bare.isPrimaryKey) = (false, false)
       for place in bare.keys.indices { bare.keys[place].sql = "" }
       bare.predicate?.sql = ""
-      writer.write(bare)
-      return writer.bytes
+      return bare.encoded()
     }
     return definition(self) == definition(other)
   }
@@ -98,26 +97,16 @@ extension IndexDescriptor {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ part: PartitionPart) {
-    writeVarint(UInt64(part.partition.rawValue))
-    write(part.source)
-    write(part.name)
-    write(part.role.rawValue)
-    write(part.state.rawValue)
-    for comment in [part.indexComment, part.constraintComment] { writeOptional(comment) { $0.write($1) } }
-  }
-}
+extension PartitionPart: Record {
+  package static var blank: Self { Self(partition: TableID(0), source: "", name: "", role: .index, state: .attached) }
 
-extension ByteReader {
-  mutating func readPartitionPart() throws(CodingError) -> PartitionPart {
-    let (partition, source, name) = (try readTableID(), try readString(), try readString())
-    guard let role = PartitionPart.Role(rawValue: try readByte()),
-      let state = PartitionPart.State(rawValue: try readByte())
-    else { throw .malformed(what: "part of a partition") }
-    var part = PartitionPart(partition: partition, source: source, name: name, role: role, state: state)
-    part.indexComment = try readOptional { reader throws(CodingError) in try reader.readString() }
-    part.constraintComment = try readOptional { reader throws(CodingError) in try reader.readString() }
-    return part
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&partition)
+    try coder.field(&source)
+    try coder.field(&name)
+    try coder.byte(&role)
+    try coder.byte(&state)
+    try coder.field(&indexComment)
+    try coder.field(&constraintComment)
   }
 }

@@ -108,68 +108,57 @@ package struct StorageTransfer: Sendable {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ storages: PartitionStorages) {
-    writeArray(storages.all) { writer, entry in
-      writer.writeCount(Int(entry.number))
-      writer.write(entry.storage)
-    }
-  }
+extension StoredColumn: Record {
+  package static var blank: Self { Self(id: 0, missingValue: nil) }
 
-  package mutating func write(_ transfer: StorageTransfer) {
-    write(transfer.storage)
-    writeVarint(UInt64(transfer.source.rawValue))
-    writeVarint(UInt64(transfer.target.rawValue))
-    writeOptional(transfer.number) { $0.writeCount(Int($1)) }
-  }
-
-  private mutating func write(_ storage: PartitionStorage) {
-    write(storage.id)
-    writeOptional(storage.columns) { writer, mapping in
-      writer.writeArray(mapping.columns.sorted { $0.key < $1.key }) { writer, entry in
-        writer.writeCount(Int(entry.key))
-        writer.writeCount(Int(entry.value.id))
-        writer.writeOptional(entry.value.missingValue) { $0.write($1) }
-      }
-      writer.writeCount(Int(mapping.lastID))
-      writer.writeCount(Int(mapping.lastStoredID))
-    }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&id)
+    try coder.field(&missingValue)
   }
 }
 
-extension ByteReader {
-  mutating func readPartitionStorages() throws(CodingError) -> PartitionStorages {
-    let entries = try readArray { reader throws(CodingError) -> (Int16, PartitionStorage) in
-      (try reader.readNarrow(), try reader.readPartitionStorage())
-    }
-    var storages = PartitionStorages()
-    for (number, storage) in entries {
-      guard storages[number] == nil, storages.number(of: storage.id) == nil else {
-        throw .malformed(what: "storages of partitions")
-      }
-      storages[number] = storage
-    }
-    return storages
-  }
+extension ColumnMapping: Record {
+  package static var blank: Self { Self(columns: [:], lastID: 0, lastStoredID: 0) }
 
-  package mutating func readStorageTransfer() throws(CodingError) -> StorageTransfer {
-    StorageTransfer(
-      of: try readPartitionStorage(), from: try readTableID(), to: try readTableID(),
-      number: try readOptional { reader throws(CodingError) -> Int16 in try reader.readNarrow() })
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&columns)
+    try coder.field(&lastID)
+    try coder.field(&lastStoredID)
   }
+}
 
-  private mutating func readPartitionStorage() throws(CodingError) -> PartitionStorage {
-    PartitionStorage(
-      try readStorageID(), columns: try readOptional { reader throws(CodingError) in try reader.readColumnMapping() })
+extension PartitionStorage: Record {
+  package static var blank: Self { Self(StorageID(table: 0)) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&id)
+    try coder.field(&columns)
   }
+}
 
-  private mutating func readColumnMapping() throws(CodingError) -> ColumnMapping {
-    let columns = try readArray { reader throws(CodingError) -> (UInt16, StoredColumn) in
-      let (id, stored): (UInt16, UInt16) = (try reader.readNarrow(), try reader.readNarrow())
-      let missing = try reader.readOptional { reader throws(CodingError) in try reader.readDatum() }
-      return (id, StoredColumn(id: stored, missingValue: missing))
+extension StorageTransfer: Record {
+  package static var blank: Self { Self(of: .blank, from: TableID(0), to: TableID(0), number: nil) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&storage)
+    try coder.field(&source)
+    try coder.field(&target)
+    try coder.field(&number)
+  }
+}
+
+extension PartitionStorages: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var entries = all
+    try coder.array(&entries, blank: (0, .blank)) { coder, entry throws(CodingError) in
+      try coder.field(&entry.number)
+      try coder.field(&entry.storage)
     }
-    return ColumnMapping(
-      columns: Dictionary(columns) { first, _ in first }, lastID: try readNarrow(), lastStoredID: try readNarrow())
+    for (number, storage) in entries where coder.isReading {
+      try coder.require(byNumber[number] == nil && numbers[storage.id] == nil, "storages of partitions")
+      self[number] = storage
+    }
   }
 }

@@ -139,44 +139,38 @@ extension CatalogSnapshot {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ rule: RegionalRule) {
-    switch rule.source {
-    case .column: write(UInt8(rule.listsPrefixes ? 4 : 1))
-    case .writer: write(UInt8(2))
-    case .parent: write(UInt8(3))
+extension RegionalRule: Record {
+  package static var blank: Self { Self(.writer) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var kind: UInt8 =
+      switch source {
+      case .column: listsPrefixes ? 4 : 1
+      case .writer: 2
+      case .parent: 3
+      }
+    var columns = positions
+    try coder.field(&kind)
+    try coder.field(&columns)
+    switch (kind, columns.count) {
+    case (1, 1), (4, 1): source = .column(columns[0])
+    case (2, 0): source = .writer
+    case (3, 1...): source = .parent(columns)
+    default: try coder.require(false, "rule of a regional table")
     }
-    writeArray(rule.positions) { $0.writeCount($1) }
-    writeArray(rule.values) { writer, values in writer.writeArray(values) { $0.write($1) } }
-    writeOptional(rule.alignedFrom) { $0.writeFixed($1.rawValue) }
-    writeArray(rule.numberedKeys) { writer, key in
-      writer.writeVarint(UInt64(key.index.rawValue))
-      writer.writeCount(key.position)
-      writer.writeVarint(UInt64(key.sequence.rawValue))
-    }
+    listsPrefixes = kind == 4
+    try coder.field(&values)
+    try coder.field(&alignedFrom)
+    try coder.field(&numberedKeys)
   }
 }
 
-extension ByteReader {
-  mutating func readRegionalRule() throws(CodingError) -> RegionalRule {
-    let kind = try readByte()
-    let positions = try readArray { reader throws(CodingError) -> Int in try reader.readNarrow() }
-    var rule: RegionalRule
-    switch (kind, positions.count) {
-    case (1, 1), (4, 1): rule = RegionalRule(.column(positions[0]))
-    case (2, 0): rule = RegionalRule(.writer)
-    case (3, 1...): rule = RegionalRule(.parent(positions))
-    default: throw .malformed(what: "rule of a regional table")
-    }
-    rule.listsPrefixes = kind == 4
-    rule.values = try readArray { reader throws(CodingError) in
-      try reader.readArray { reader throws(CodingError) in try reader.readString() }
-    }
-    rule.alignedFrom = try readOptional { reader throws(CodingError) in HybridTime(rawValue: try reader.readFixed()) }
-    rule.numberedKeys = try readArray { reader throws(CodingError) in
-      RegionalRule.NumberedKey(
-        index: try reader.readTableID(), position: try reader.readNarrow(), sequence: try reader.readTableID())
-    }
-    return rule
+extension RegionalRule.NumberedKey: Record {
+  package static var blank: Self { Self(index: TableID(0), position: 0, sequence: TableID(0)) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&index)
+    try coder.field(&position)
+    try coder.field(&sequence)
   }
 }

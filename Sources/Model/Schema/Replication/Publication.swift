@@ -121,34 +121,24 @@ extension CatalogSnapshot {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ publication: PublicationDescriptor) {
-    write(publication.hasAllTables)
-    write(publication.actions.rawValue)
-    write(publication.isViaRoot)
-  }
+extension PublicationDescriptor: Record {
+  package static var blank: Self { Self(hasAllTables: false) }
 
-  mutating func write(_ member: PublicationMember) {
-    for id in [member.publication, member.object] { writeVarint(UInt64(id.rawValue)) }
-    writeOptional(member.columns) { $0.writeArray($1) { $0.write($1) } }
-    writeOptional(member.filter) { $0.write($1) }
-    writeArray(member.filterColumns) { $0.write($1) }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&hasAllTables)
+    try coder.byte(&actions)
+    try coder.field(&isViaRoot)
   }
 }
 
-extension ByteReader {
-  mutating func readPublication() throws(CodingError) -> PublicationDescriptor {
-    var publication = PublicationDescriptor(hasAllTables: try readBool())
-    publication.actions = .init(rawValue: try readByte())
-    publication.isViaRoot = try readBool()
-    return publication
-  }
+extension PublicationMember: Record {
+  package static var blank: Self { Self(of: TableID(0), TableID(0)) }
 
-  mutating func readPublicationMember() throws(CodingError) -> PublicationMember {
-    var member = PublicationMember(of: try readTableID(), try readTableID())
-    if try readBool() { member.columns = try readArray { reader throws(CodingError) in try reader.readString() } }
-    if try readBool() { member.filter = try readStoredSQL() }
-    member.filterColumns = try readArray { reader throws(CodingError) in try reader.readString() }
-    return member
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&publication)
+    try coder.field(&object)
+    try coder.field(&columns)
+    try coder.storedSQL(&filter)
+    try coder.field(&filterColumns)
   }
 }

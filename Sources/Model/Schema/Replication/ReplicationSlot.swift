@@ -97,42 +97,40 @@ extension SQLError {
   }
 }
 
-extension ByteWriter {
-  package mutating func write(_ slot: ReplicationSlot) {
-    write(SchemaFormat.version)
-    write(slot.name)
-    write(slot.plugin)
-    writeOptional(slot.database) { $0.writeVarint(UInt64($1.rawValue)) }
-    write(slot.isTemporary)
-    writeFixed(slot.confirmed.rawValue)
-    writeOptional(slot.owner) { writer, owner in
-      writer.writeFixed(owner.processID)
-      writer.writeFixed(owner.start)
-    }
-    writeOptional(slot.progress) { writer, progress in
-      for position in [progress.sent, progress.written, progress.applied] { writer.writeFixed(position.rawValue) }
-    }
-    writeOptional(slot.loss) { $0.write($1) }
+extension ReplicationSlot: Record {
+  package static var blank: Self {
+    Self(name: "", plugin: "", database: nil, isTemporary: false, confirmed: StreamPosition(0))
+  }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(SchemaFormat.version, of: "replication slot")
+    try coder.field(&name)
+    try coder.field(&plugin)
+    try coder.field(&database)
+    try coder.field(&isTemporary)
+    try coder.fixed(&confirmed.rawValue)
+    try coder.field(&owner)
+    try coder.field(&progress)
+    try coder.field(&loss)
   }
 }
 
-extension ByteReader {
-  package mutating func readReplicationSlot() throws(CodingError) -> ReplicationSlot {
-    try readFormat(SchemaFormat.version, of: "replication slot")
-    var slot = ReplicationSlot(
-      name: try readString(), plugin: try readString(),
-      database: try readOptional { reader throws(CodingError) in try reader.readTableID() },
-      isTemporary: try readBool(), confirmed: StreamPosition(try readFixed() as UInt64))
-    if try readBool() { slot.owner = .init(processID: try readFixed(), start: try readFixed()) }
-    if try readBool() {
-      var progress = ReplicationSlot.Progress()
-      progress.sent.rawValue = try readFixed()
-      progress.written.rawValue = try readFixed()
-      progress.applied.rawValue = try readFixed()
-      slot.progress = progress
-    }
-    if try readBool() { slot.loss = try readString() }
-    return slot
+extension ReplicationSlot.Owner: Record {
+  package static var blank: Self { Self(processID: 0, start: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&processID)
+    try coder.fixed(&start)
+  }
+}
+
+extension ReplicationSlot.Progress: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&sent.rawValue)
+    try coder.fixed(&written.rawValue)
+    try coder.fixed(&applied.rawValue)
   }
 }
 

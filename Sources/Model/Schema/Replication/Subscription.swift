@@ -85,41 +85,33 @@ extension CatalogSnapshot {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ subscription: SubscriptionDescriptor) {
-    write(subscription.connection)
-    writeArray(subscription.publications) { $0.write($1) }
-    writeOptional(subscription.slot) { $0.write($1) }
-    let flags = [
-      subscription.isEnabled, subscription.isBinary, subscription.allowsStreaming, subscription.disablesOnError,
-    ]
-    for flag in flags { write(flag) }
-    write(subscription.synchronousCommit)
-    writeOptional(subscription.skipped) { $0.writeVarint($1.rawValue) }
-    writeArray(subscription.tables) { writer, table in
-      writer.writeVarint(UInt64(table.id.rawValue))
-      writer.writeSigned(table.number)
-      writer.write(table.isCopied)
+extension SubscriptionDescriptor: Record {
+  package static var blank: Self { Self(connection: "", publications: [], slot: nil) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&connection)
+    try coder.field(&publications)
+    try coder.field(&slot)
+    try coder.field(&isEnabled)
+    try coder.field(&isBinary)
+    try coder.field(&allowsStreaming)
+    try coder.field(&disablesOnError)
+    try coder.field(&synchronousCommit)
+    try coder.optional(&skipped, blank: StreamPosition(0)) { coder, position throws(CodingError) in
+      try coder.field(&position.rawValue)
     }
-    for number in [subscription.lastTableNumber, subscription.revision] { writeSigned(number) }
+    try coder.field(&tables, minimumSize: 3)
+    try coder.field(&lastTableNumber)
+    try coder.field(&revision)
   }
 }
 
-extension ByteReader {
-  mutating func readSubscription() throws(CodingError) -> SubscriptionDescriptor {
-    var own = SubscriptionDescriptor(
-      connection: try readString(),
-      publications: try readArray { reader throws(CodingError) in try reader.readString() },
-      slot: try readOptional { reader throws(CodingError) in try reader.readString() })
-    (own.isEnabled, own.isBinary) = (try readBool(), try readBool())
-    (own.allowsStreaming, own.disablesOnError) = (try readBool(), try readBool())
-    own.synchronousCommit = try readString()
-    own.skipped = try readOptional { reader throws(CodingError) in StreamPosition(try reader.readVarint()) }
-    own.tables = try readArray(minimumSize: 3) { reader throws(CodingError) in
-      SubscriptionDescriptor.Table(
-        try reader.readTableID(), number: try reader.readSigned(), isCopied: try reader.readBool())
-    }
-    (own.lastTableNumber, own.revision) = (try readSigned(), try readSigned())
-    return own
+extension SubscriptionDescriptor.Table: Record {
+  package static var blank: Self { Self(TableID(0), number: 0, isCopied: false) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&id)
+    try coder.field(&number)
+    try coder.field(&isCopied)
   }
 }

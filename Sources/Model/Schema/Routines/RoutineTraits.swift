@@ -9,7 +9,7 @@ package struct RoutineTraits: Hashable, Sendable {
   }
 
   /// The letters of `pg_proc.proargmodes`.
-  package enum Mode: UInt8, Sendable {
+  package enum Mode: UInt8, Coded, Sendable {
     case input = 0x69
     case output = 0x6f
     case both = 0x62
@@ -71,39 +71,23 @@ extension FunctionDescriptor {
   package var isTrigger: Bool { result.kind.oid == Self.triggerType }
 }
 
-extension ByteWriter {
-  mutating func write(_ traits: RoutineTraits) {
-    write(traits.language.rawValue)
-    write(traits.isProcedure)
-    writeArray(traits.modes) { $0.write($1.rawValue) }
-    for list in [traits.settings, traits.hints] {
-      writeArray(list) { writer, setting in
-        writer.write(setting.name)
-        writer.write(setting.value)
-      }
-    }
+extension RoutineTraits: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.byte(&language)
+    try coder.field(&isProcedure)
+    try coder.field(&modes)
+    try coder.field(&settings)
+    try coder.field(&hints)
   }
 }
 
-extension ByteReader {
-  mutating func readRoutineTraits() throws(CodingError) -> RoutineTraits {
-    var traits = RoutineTraits()
-    traits.language = try readCase()
-    traits.isProcedure = try readBool()
-    traits.modes = try readArray { reader throws(CodingError) in try reader.readCase() }
-    traits.settings = try readSettings()
-    traits.hints = try readSettings()
-    return traits
-  }
+extension RoutineTraits.Setting: Record {
+  package static var blank: Self { Self(name: "", value: "") }
 
-  private mutating func readSettings() throws(CodingError) -> [RoutineTraits.Setting] {
-    try readArray { reader throws(CodingError) in
-      RoutineTraits.Setting(name: try reader.readString(), value: try reader.readString())
-    }
-  }
-
-  mutating func readCase<Case: RawRepresentable<UInt8>>() throws(CodingError) -> Case {
-    guard let found = Case(rawValue: try readByte()) else { throw .malformed(what: "\(Case.self)") }
-    return found
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&value)
   }
 }

@@ -14,7 +14,7 @@ package struct TriggerDescriptor: Sendable {
   }
 
   /// With its bit in `pg_trigger.tgtype`, in the order of `pg_get_triggerdef`.
-  package enum Operation: UInt8, Sendable, CaseIterable {
+  package enum Operation: UInt8, Coded, Sendable, CaseIterable {
     case insert = 4
     case delete = 8
     case update = 16
@@ -171,39 +171,25 @@ extension Expression {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ trigger: TriggerDescriptor) {
-    write(trigger.name)
-    writeVarint(UInt64(trigger.function.rawValue))
-    write(trigger.timing.rawValue)
-    writeArray(trigger.operations) { $0.write($1.rawValue) }
-    write(trigger.isForEachRow)
-    writeArray(trigger.columns) { $0.writeVarint(UInt64($1)) }
-    writeOptional(trigger.condition) { $0.write($1) }
-    writeArray(trigger.conditionColumns) { $0.writeVarint(UInt64($1)) }
-    writeArray(trigger.conditionFunctions) { $0.writeVarint(UInt64($1.rawValue)) }
-    writeArray(trigger.arguments) { $0.write($1) }
-    writeOptional(trigger.oldTable) { $0.write($1) }
-    writeOptional(trigger.newTable) { $0.write($1) }
-    writeOptional(trigger.deferral) { $0.write($1.rawValue) }
-    write(trigger.enabling.rawValue)
+extension TriggerDescriptor: Record {
+  package static var blank: Self {
+    Self(name: "", function: TableID(0), timing: .before, operations: [], isForEachRow: false)
   }
-}
 
-extension ByteReader {
-  mutating func readTrigger() throws(CodingError) -> TriggerDescriptor {
-    var trigger = TriggerDescriptor(
-      name: try readString(), function: try readTableID(), timing: try readCase(),
-      operations: try readArray { reader throws(CodingError) in try reader.readCase() }, isForEachRow: try readBool())
-    trigger.columns = try readArray { reader throws(CodingError) in try reader.readNarrow() }
-    trigger.condition = try readOptional { reader throws(CodingError) in try reader.readStoredSQL() }
-    trigger.conditionColumns = try readArray { reader throws(CodingError) in try reader.readNarrow() }
-    trigger.conditionFunctions = try readArray { reader throws(CodingError) in try reader.readTableID() }
-    trigger.arguments = try readArray { reader throws(CodingError) in try reader.readString() }
-    trigger.oldTable = try readOptional { reader throws(CodingError) in try reader.readString() }
-    trigger.newTable = try readOptional { reader throws(CodingError) in try reader.readString() }
-    if try readBool() { trigger.deferral = try readCase() as ConstraintDeferral }
-    trigger.enabling = try readCase()
-    return trigger
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&function)
+    try coder.byte(&timing)
+    try coder.field(&operations)
+    try coder.field(&isForEachRow)
+    try coder.field(&columns)
+    try coder.storedSQL(&condition)
+    try coder.field(&conditionColumns)
+    try coder.field(&conditionFunctions)
+    try coder.field(&arguments)
+    try coder.field(&oldTable)
+    try coder.field(&newTable)
+    try coder.field(&deferral)
+    try coder.byte(&enabling)
   }
 }

@@ -1,5 +1,7 @@
 package import Coding
 
+// Ranges, records and documents within a datum.
+
 extension ByteWriter {
   /// The subtype, a byte (1: it is empty; 2: it keeps its bounds), then each bound behind a presence byte: whether it is inclusive, and its value.
   package mutating func write(_ range: RangeValue) {
@@ -10,6 +12,16 @@ extension ByteWriter {
         writer.write(bound.isInclusive)
         writer.write(bound.value)
       }
+    }
+  }
+
+  /// Name, type and value of each field.
+  package mutating func write(_ record: RecordValue) {
+    writeCount(record.fields.count)
+    for (value, field) in zip(record.values, record.fields) {
+      write(field.name)
+      write(field.type)
+      write(value)
     }
   }
 }
@@ -46,5 +58,23 @@ extension ByteReader {
       return value
     default: throw .malformed(what: "bound of a range")
     }
+  }
+
+  /// - Parameter depth: how many records this one lies in.
+  /// - Throws: `malformed` for what `write` never produces.
+  package mutating func readRecordValue(depth: Int) throws(CodingError) -> RecordValue {
+    guard depth < RecordValue.depthMax else { throw .malformed(what: "depth of a record") }
+    var (fields, values): ([RecordValue.Field], [Datum]) = ([], [])
+    for _ in 0..<(try readCount(minimumSize: 3)) {
+      fields.append(RecordValue.Field(name: try readString(), type: try readSQLType()))
+      values.append(try readDatum(depth: depth + 1))
+    }
+    return RecordValue(values, fields: fields)
+  }
+
+  mutating func readJSONB() throws(CodingError) -> JSONB {
+    let count = try readCount()
+    defer { position += count }
+    return try JSONB(stored: bytes.span.extracting(position..<position + count))
   }
 }
