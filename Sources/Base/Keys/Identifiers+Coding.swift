@@ -62,3 +62,17 @@ extension KeyRange: Coded {
     writer.write(upper)
   }
 }
+
+extension ClosedRange: Coded where Bound == HybridTime {
+  public init(from reader: inout ByteReader) throws(CodingError) {
+    let first = try HybridTime(from: &reader)
+    let last = try HybridTime(from: &reader)
+    guard first <= last else { throw .malformed(what: "span of times") }
+    self = first...last
+  }
+
+  public func write(to writer: inout ByteWriter) {
+    lowerBound.write(to: &writer)
+    upperBound.write(to: &writer)
+  }
+}

@@ -51,58 +51,45 @@ package struct Manifest: Sendable {
   package var isContinuous: Bool { name.since != nil && !isCatalogWhole && !files.contains(where: \.isWhole) }
 
   package var storedBytes: Int { files.reduce(0) { $0 + $1.storedBytes } }
+}
 
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.write(name.description)
-    writer.writeFixed(lineage)
-    writer.writeFixed(clusterVersion)
-    writer.writeOptional(database) { $0.write($1) }
-    writer.write(catalog)
-    writer.write(isCatalogWhole)
-    writer.writeArray(ranges) { $0.write($1) }
-    writer.writeArray(files) { $0.write($1) }
-    writer.writeCount(chainBytes.full)
-    writer.writeCount(chainBytes.increments)
-    return writer.bytes
+extension Manifest: Record {
+  package static var blank: Self {
+    Self(name: BackupName(time: .zero, since: nil, node: NodeID(0)), lineage: 0, clusterVersion: 0, database: nil)
   }
 
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    guard let name = BackupName(try reader.readString()) else { throw .malformed(what: "name of a backup") }
-    self.init(
-      name: name, lineage: try reader.readFixed(), clusterVersion: try reader.readFixed(),
-      database: try reader.readOptional { reader throws(CodingError) in try reader.readString() })
-    (catalog, isCatalogWhole) = (try reader.readBytes(), try reader.readBool())
-    ranges = try reader.readKeyRanges()
-    files = try reader.readArray { reader throws(CodingError) in try reader.readDataFile() }
-    chainBytes = (try reader.readNarrow(), try reader.readNarrow())
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var text = name.description
+    try coder.field(&text)
+    if coder.isReading {
+      guard let read = BackupName(text) else { throw .malformed(what: "name of a backup") }
+      name = read
+    }
+    try coder.fixed(&lineage)
+    try coder.fixed(&clusterVersion)
+    try coder.field(&database)
+    try coder.field(&catalog)
+    try coder.field(&isCatalogWhole)
+    try coder.field(&ranges)
+    try coder.field(&files)
+    try coder.field(&chainBytes.full)
+    try coder.field(&chainBytes.increments)
   }
 }
 
-extension ByteWriter {
-  package mutating func write(_ file: DataFile) {
-    write(file.name)
-    writeOptional(file.location) { $0.write($1) }
-    write(file.isWhole)
-    writeArray(file.ranges) { $0.write($1) }
-    writeCount(file.contentBytes)
-    writeCount(file.storedBytes)
-    write(file.checksum)
-  }
-}
-
-extension ByteReader {
-  package mutating func readKeyRanges() throws(CodingError) -> [KeyRange] {
-    try readArray { reader throws(CodingError) in try reader.readKeyRange() }
+extension DataFile: Record {
+  package static var blank: Self {
+    Self(name: "", location: nil, isWhole: false, ranges: [], contentBytes: 0, storedBytes: 0, checksum: [])
   }
 
-  package mutating func readDataFile() throws(CodingError) -> DataFile {
-    let file = DataFile(
-      name: try readString(), location: try readOptional { reader throws(CodingError) in try reader.readString() },
-      isWhole: try readBool(), ranges: try readKeyRanges(), contentBytes: try readNarrow(),
-      storedBytes: try readNarrow(), checksum: try readBytes())
-    guard !file.name.contains("/") else { throw .malformed(what: "name of a file") }
-    return file
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&name)
+    try coder.field(&location)
+    try coder.field(&isWhole)
+    try coder.field(&ranges)
+    try coder.field(&contentBytes)
+    try coder.field(&storedBytes)
+    try coder.field(&checksum)
+    try coder.require(!name.contains("/"), "name of a file")
   }
 }

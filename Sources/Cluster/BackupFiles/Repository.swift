@@ -38,7 +38,7 @@ package final class Repository: @unchecked Sendable {
 
   package func manifest(_ name: BackupName) throws -> Manifest {
     let (content, shown) = try read("manifests/\(name)", at: nil, checksum: nil)
-    guard let manifest = try? Manifest(decoding: content), manifest.name == name else {
+    guard let manifest = try? Manifest(decodingStartOf: content), manifest.name == name else {
       throw SQLError(.dataCorrupted, "\(shown) is damaged")
     }
     return manifest

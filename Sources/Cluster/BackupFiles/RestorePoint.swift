@@ -87,25 +87,27 @@ package struct FileSet: Sendable {
   var time: HybridTime
   /// Those of newer backups come first. No two whole files count for the same key.
   package var parts: [Part] = []
-
-  package func write(to writer: inout ByteWriter) {
-    writer.writeFixed(time.rawValue)
-    writer.writeArray(parts) { writer, part in
-      writer.write(part.file)
-      writer.writeArray(part.ranges) { $0.write($1) }
-    }
-  }
 }
 
 extension FileSet {
   /// For a check of one file.
   package init(of file: DataFile) { self.init(time: .zero, parts: [Part(file: file, ranges: file.ranges)]) }
+}
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    self.init(
-      time: HybridTime(rawValue: try reader.readFixed()),
-      parts: try reader.readArray { reader throws(CodingError) in
-        Part(file: try reader.readDataFile(), ranges: try reader.readKeyRanges())
-      })
+extension FileSet: Record {
+  package static var blank: Self { Self(time: .zero) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&time)
+    try coder.field(&parts)
+  }
+}
+
+extension FileSet.Part: Record {
+  package static var blank: Self { Self(file: .blank, ranges: []) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&file)
+    try coder.field(&ranges)
   }
 }

@@ -379,7 +379,6 @@ extension BackupService {
   /// - Returns: nil where the node does not answer.
   private func runningBackups(on writer: NodeID) async -> [String]? {
     if writer == node.configuration.node { return progress.compactMap(\.backup) }
-    guard var reader = try? ByteReader(await send(.running, to: writer, timeoutSeconds: 2)) else { return nil }
-    return try? reader.readArray { reader throws(CodingError) in try reader.readString() }
+    return try? await [String](decodingStartOf: send(.running, to: writer, timeoutSeconds: 2))
   }
 }

@@ -65,9 +65,7 @@ extension BackupService {
     if let own = await node.tablets.host(of: tablet.id).fileBytes(of: ranges, in: tablet.id) { return own }
     for other in tablet.members where other != node.configuration.node {
       guard let answer = try? await send(.measure(tablet.id, ranges), to: other, timeoutSeconds: 2) else { continue }
-      var reader = ByteReader(answer)
-      let sizes: [Int]? = try? reader.readArray { reader throws(CodingError) in try reader.readNarrow() }
-      if let sizes, !sizes.isEmpty { return sizes }
+      if let sizes = try? [Int](decodingStartOf: answer), !sizes.isEmpty { return sizes }
     }
     return []
   }

@@ -167,8 +167,7 @@ extension BackupService {
 
   /// Carries a task out on a node that may hold its rows.
   func load(_ task: LoadTask, for tablespace: TablespaceDescriptor?, in job: Job) async throws -> Int {
-    var reader = ByteReader(try await run(.load(task), for: tablespace, in: job))
-    return try reader.readNarrow()
+    try await Int(decodingStartOf: run(.load(task), for: tablespace, in: job))
   }
 
   func rows(of task: LoadTask, in job: Job) -> RowFeed {

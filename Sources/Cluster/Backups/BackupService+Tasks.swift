@@ -67,23 +67,20 @@ extension BackupService {
   }
 
   func perform(_ task: BackupTask, in job: Job) async throws -> [UInt8] {
-    var answer = ByteWriter()
     switch task {
-    case .export(let task): answer.writeArray(try await export(task, in: job).files) { $0.write($1) }
+    case .export(let task): return try await export(task, in: job).files.encoded()
     case .check(let access, let files):
       let repository = repository(access)
       for file in files.parts.map(\.file) {
         _ = try await job.perform { try repository.content(of: file).count }
         job.did(file.contentBytes)
       }
-    case .load(let task): answer.writeCount(try await load(task, from: rows(of: task, in: job), in: job))
-    case .running: answer.writeArray(progress.compactMap(\.backup)) { $0.write($1) }
+      return []
+    case .load(let task): return try await load(task, from: rows(of: task, in: job), in: job).encoded()
+    case .running: return progress.compactMap(\.backup).encoded()
     case .measure(let tablet, let ranges):
-      answer.writeArray(await node.tablets.host(of: tablet).fileBytes(of: ranges, in: tablet) ?? []) {
-        $0.writeCount($1)
-      }
+      return (await node.tablets.host(of: tablet).fileBytes(of: ranges, in: tablet) ?? []).encoded()
     }
-    return answer.bytes
   }
 }
 
@@ -135,19 +132,19 @@ extension ByteReader {
         ExportTask(
           order: order, name: name, number: try readNarrow(),
           location: try readOptional { reader throws(CodingError) in try reader.readString() },
-          ranges: try readKeyRanges(), newRanges: try readKeyRanges()))
+          ranges: try read(), newRanges: try read()))
     case 2: return .check(try BackupAccess(json: try readBytes()), try FileSet(from: &self))
     case 3:
       return .load(
         LoadTask(
           catalogVersion: try readVarint(),
-          relations: try readArray { reader throws(CodingError) in try reader.readTableDescriptor() },
-          ids: try read(), ranges: try readKeyRanges(),
+          relations: try read([TableDescriptor].self),
+          ids: try read(), ranges: try read(),
           source: try readBool()
             ? .files(try BackupAccess(json: try readBytes()), try FileSet(from: &self))
             : .cluster(HybridTime(rawValue: try readFixed()))))
     case 4: return .running
-    case 5: return .measure(TabletID(try readVarint()), try readKeyRanges())
+    case 5: return .measure(TabletID(try readVarint()), try read())
     default: throw CodingError.malformed(what: "kind of a task")
     }
   }

@@ -149,8 +149,5 @@ struct SharedExport: Sendable {
     }
   }
 
-  private static func files(in answer: [UInt8]) throws -> [DataFile] {
-    var reader = ByteReader(answer)
-    return try reader.readArray { reader throws(CodingError) in try reader.readDataFile() }
-  }
+  private static func files(in answer: [UInt8]) throws -> [DataFile] { try [DataFile](decodingStartOf: answer) }
 }

@@ -52,28 +52,24 @@ final class ClusterServices: Sendable {
     let loop = service.loop
     transport.handle(NodeService.changeCatalog.rawValue, on: loop) { _, bytes, _ in
       let request = try await self.compute(isLong: bytes.count > 64 << 10) { try CatalogChangeRequest(decoding: bytes) }
-      return await self.change(request).encoded { $1.write(to: &$0) }
+      return await self.change(request).encoded()
     }
     transport.handle(NodeService.takeSequence.rawValue, on: loop) { _, bytes, _ in
-      await self.service.takeSequence(try SequenceRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
+      await self.service.takeSequence(try SequenceRequest(decodingStartOf: bytes)).encoded()
     }
     transport.handle(NodeService.registerNode.rawValue, on: loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      return await self.service.register(try reader.readNodeDescriptor()).encoded { $0.writeVarint($1) }
+      await self.service.register(try NodeDescriptor(decodingStartOf: bytes)).encoded()
     }
     transport.handle(NodeService.renewCatalogLease.rawValue, on: loop) { node, bytes, _ in
-      var reader = ByteReader(bytes)
-      let unfinished = try reader.readArray(minimumSize: 4) { reader throws(CodingError) in
-        TableID(try reader.readFixed())
-      }
-      return await self.service.renewLease(of: node, workingOn: unfinished).encoded { $0.writeVarint($1) }
+      let unfinished = try [FullWidth<UInt32>](decodingStartOf: bytes, minimumSize: 4).map { TableID($0.value) }
+      return await self.service.renewLease(of: node, workingOn: unfinished).encoded()
     }
     transport.handle(NodeService.awaitCatalog.rawValue, on: loop) { _, bytes, _ in
       // Any byte says that the version will not come.
-      await catalogWait.answer(try AwaitCatalogRequest(decoding: bytes)) == .reached ? [] : [1]
+      await catalogWait.answer(try AwaitCatalogRequest(decodingStartOf: bytes)) == .reached ? [] : [1]
     }
     transport.onPost(channel: NodeChannel.catalogSpread.rawValue, on: loop) { _, bytes in
-      if let request = try? AwaitCatalogRequest(decoding: bytes) {
+      if let request = try? AwaitCatalogRequest(decodingStartOf: bytes) {
         self.replica.displaced.noteSpread(of: request.version)
       }
     }
@@ -142,29 +138,26 @@ final class ClusterServices: Sendable {
           return .answer(.notReady)
         }
         return await self.router.remote(node, leading: .catalog, .changeCatalog, bytes, timeout: timeout) {
-          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try CatalogChangeOutcome(from: &reader) }
+          try TabletAnswer(decoding: $0)
         }
       },
       takeSequence: { node, request, timeout in
         if node == self.node { return .answer(await self.service.takeSequence(request)) }
         return await self.router.remote(node, leading: .catalog, .takeSequence, request.encoded(), timeout: timeout) {
-          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try SequenceRange(from: &reader) }
+          try TabletAnswer(decoding: $0)
         }
       },
       registerNode: { node, descriptor, timeout in
         if node == self.node { return .answer(await self.service.register(descriptor)) }
-        var writer = ByteWriter()
-        writer.write(descriptor)
-        return await self.router.remote(node, .registerNode, writer.bytes, timeout: timeout) {
-          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readVarint() }
+        return await self.router.remote(node, .registerNode, descriptor.encoded(), timeout: timeout) {
+          try TabletAnswer(decoding: $0)
         }
       },
       renewCatalogLease: { node, unfinished, timeout in
         if node == self.node { return .answer(await self.service.renewLease(of: node, workingOn: unfinished)) }
-        var writer = ByteWriter()
-        writer.writeArray(unfinished) { $0.writeFixed($1.rawValue) }
-        return await self.router.remote(node, leading: .catalog, .renewCatalogLease, writer.bytes, timeout: timeout) {
-          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readVarint() }
+        let request = unfinished.map { FullWidth($0.rawValue) }.encoded()
+        return await self.router.remote(node, leading: .catalog, .renewCatalogLease, request, timeout: timeout) {
+          try TabletAnswer(decoding: $0)
         }
       },
       settleCatalog: { await self.service.settle($0) }, catalogReached: { await self.replica.reached($0) },
@@ -189,7 +182,7 @@ final class ClusterServices: Sendable {
           if id == self.node { return (id, await self.ownStatus()) }
           let bytes = try? await self.transport.call(
             NodeService.status.rawValue, [], to: id, timeoutNanoseconds: 1_000_000_000)
-          return (id, bytes.flatMap { try? OwnStatus(decoding: $0) })
+          return (id, bytes.flatMap { try? OwnStatus(decodingStartOf: $0) })
         }
       }
       var all: [NodeID: OwnStatus] = [:]
@@ -253,38 +246,22 @@ struct OwnStatus: Sendable {
   /// Replicas that wait to be rebuilt.
   var damagedCount: Int
   var load: NodeLoad
+}
 
-  func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(catalogVersion)
-    writer.writeArray(replicas) { $1.write(to: &$0) }
-    writer.writeCount(damagedCount)
-    writer.write(load)
-    for replica in replicas {
-      writer.writeArray(replica.load.users.hashes) { $0.writeFixed($1) }
-      writer.writeOptional(replica.load.regionalOrigin) { $0.writeFixed($1.rawValue) }
-    }
-    return writer.bytes
-  }
+extension OwnStatus: Record {
+  static var blank: Self { Self(catalogVersion: 0, replicas: [], damagedCount: 0, load: NodeLoad()) }
 
-  init(catalogVersion: UInt64, replicas: [ReplicaStatus], damagedCount: Int, load: NodeLoad) {
-    self.load = load
-    self.catalogVersion = catalogVersion
-    self.replicas = replicas
-    self.damagedCount = damagedCount
-  }
-
-  init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    catalogVersion = try reader.readVarint()
-    replicas = try reader.readArray(minimumSize: 8) { reader throws(CodingError) in try ReplicaStatus(from: &reader) }
-    damagedCount = Int(clamping: try reader.readVarint())
-    load = try reader.readNodeLoad()
-    for position in replicas.indices {
-      replicas[position].load.users = UserSample(
-        hashes: try reader.readArray(minimumSize: 4) { reader throws(CodingError) in try reader.readFixed() })
-      replicas[position].load.regionalOrigin = try reader.readOptional { reader throws(CodingError) in
-        NodeID(try reader.readFixed())
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&catalogVersion)
+    try coder.field(&replicas, minimumSize: 8)
+    try coder.clamped(&damagedCount)
+    try coder.field(&load)
+    for place in replicas.indices {
+      var hashes = replicas[place].load.users.hashes
+      try coder.fixed(&hashes)
+      replicas[place].load.users = UserSample(hashes: hashes)
+      try coder.optional(&replicas[place].load.regionalOrigin, blank: NodeID(0)) { coder, node throws(CodingError) in
+        try coder.fixed(&node)
       }
     }
   }

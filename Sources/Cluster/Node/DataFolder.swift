@@ -55,7 +55,7 @@ final class DataFolder: Sendable {
 
   private func ask(_ peer: NodeID) async -> FolderReport? {
     let answer = try? await transport.call(NodeService.folder.rawValue, [], to: peer, timeoutNanoseconds: 1_000_000_000)
-    return answer.flatMap { try? FolderReport(decoding: $0) }
+    return answer.flatMap { try? FolderReport(decodingStartOf: $0) }
   }
 
   // MARK: An empty folder

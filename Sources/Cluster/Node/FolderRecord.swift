@@ -14,35 +14,35 @@ package final class FolderRecord: Sendable {
     var incarnation: UInt64
     var progress: UInt64
   }
-  private struct State: Equatable {
+  private struct State: Record, Equatable {
     var isOlderCopy = false
     var losses: UInt16 = 0
     var heard: [NodeID: Heard] = [:]
+
+    static var blank: Self { Self() }
+
+    mutating func code(_ coder: inout Coder) throws(CodingError) {
+      try coder.version(Format.folderRecord.version, of: "the file of folders")
+      try coder.field(&isOlderCopy)
+      try coder.fixed(&losses)
+      try coder.entries(&heard, blank: (NodeID(0), Heard(incarnation: 0, progress: 0)), minimumSize: 20) {
+        coder, entry throws(CodingError) in
+        try coder.fixed(&entry.key)
+        try coder.fixed(&entry.value.incarnation)
+        try coder.fixed(&entry.value.progress)
+      }
+    }
   }
   private let state: Mutex<State>
   private let saved: Mutex<State>
   private let path: String
   private let files: any FileSystem
-  private static let formatVersion = Format.folderRecord.version
 
   /// - Throws: `NodeStartError` where another node has said that this folder is an older copy.
   package init(directory: String, files: any FileSystem) throws {
     path = "\(directory)/folders"
     self.files = files
-    var state = State()
-    if files.exists(path) {
-      var reader = ByteReader(try files.read(path))
-      guard try reader.readByte() == Self.formatVersion else { throw CodingError.malformed(what: "folders version") }
-      state.isOlderCopy = try reader.readBool()
-      state.losses = try reader.readFixed()
-      let heard = try reader.readArray(minimumSize: 20) { reader throws(CodingError) in
-        (
-          NodeID(try reader.readFixed()),
-          Heard(incarnation: try reader.readFixed(), progress: try reader.readFixed())
-        )
-      }
-      state.heard = Dictionary(heard) { first, _ in first }
-    }
+    let state = files.exists(path) ? try State(decodingStartOf: files.read(path)) : State()
     if state.isOlderCopy { throw NodeStartError.olderCopy(directory) }
     saved = Mutex(state)
     self.state = Mutex(state)
@@ -90,16 +90,7 @@ package final class FolderRecord: Sendable {
     try saved.withLock { saved throws(FileError) in
       let state = state.withLock { $0 }
       if state == saved { return }
-      var writer = ByteWriter()
-      writer.write(Self.formatVersion)
-      writer.write(state.isOlderCopy)
-      writer.writeFixed(state.losses)
-      writer.writeArray(state.heard.sorted { $0.key < $1.key }) { writer, heard in
-        writer.writeFixed(heard.key.rawValue)
-        writer.writeFixed(heard.value.incarnation)
-        writer.writeFixed(heard.value.progress)
-      }
-      try files.replace(path, with: writer.bytes)
+      try files.replace(path, with: state.encoded())
       saved = state
     }
   }

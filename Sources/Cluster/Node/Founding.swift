@@ -65,47 +65,28 @@ struct Founding: Sendable {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ folders: Folders) {
-    writeArray(folders.sorted { $0.key < $1.key }) { writer, folder in
-      writer.writeFixed(folder.key.rawValue)
-      writer.writeFixed(folder.value)
+extension Coder {
+  mutating func folders(_ folders: inout Folders) throws(CodingError) {
+    try entries(&folders, blank: (NodeID(0), 0), minimumSize: 12) { coder, folder throws(CodingError) in
+      try coder.fixed(&folder.key)
+      try coder.fixed(&folder.value)
     }
   }
 }
 
-extension ByteReader {
-  mutating func readFolders() throws(CodingError) -> Folders {
-    let pairs = try readArray(minimumSize: 12) { reader throws(CodingError) in
-      (NodeID(try reader.readFixed()), try reader.readFixed(UInt64.self))
-    }
-    return Dictionary(pairs) { _, last in last }
-  }
-}
+extension FolderReport: Record {
+  static var blank: Self { Self(incarnation: 0, state: .empty(heard: [:]), isCatalogDamaged: false) }
 
-/// Incarnation (8) · whether it is founded · the folders · whether the catalog is damaged.
-extension FolderReport {
-  func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeFixed(incarnation)
-    switch state {
-    case .empty(let heard):
-      writer.write(false)
-      writer.write(heard)
-    case .founded(let folders):
-      writer.write(true)
-      writer.write(folders)
-    }
-    writer.write(isCatalogDamaged)
-    return writer.bytes
-  }
-
-  init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    incarnation = try reader.readFixed()
-    let isFounded = try reader.readBool()
-    let folders = try reader.readFolders()
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var (isFounded, folders) =
+      switch state {
+      case .empty(let heard): (false, heard)
+      case .founded(let founders): (true, founders)
+      }
+    try coder.fixed(&incarnation)
+    try coder.field(&isFounded)
+    try coder.folders(&folders)
+    try coder.field(&isCatalogDamaged)
     state = isFounded ? .founded(with: folders) : .empty(heard: folders)
-    isCatalogDamaged = try reader.readBool()
   }
 }

@@ -62,11 +62,10 @@ package struct NodeIdentityFile: Sendable {
     let path = "\(directory)/\(name)"
     guard files.exists(path) else { return nil }
     let bytes = try files.read(path)
-    var reader = ByteReader(bytes)
-    guard bytes.count > 12, try reader.readRaw(count: magic.count) == magic else {
+    guard bytes.count > 12, bytes.starts(with: magic) else {
       throw NodeStartError("\(path) is not the identity file of a node", hint: "Is this the right directory?")
     }
-    let stored: UInt32 = try reader.readFixed()
+    let stored = try FullWidth<UInt32>(decoding: Array(bytes[magic.count..<12])).value
     let isEncrypted = stored / encryptedFormats == 1
     let format = stored - (isEncrypted ? encryptedFormats : 0)
     let known = UInt32(Format.oldestDirectory)...versions.upperBound
@@ -79,18 +78,13 @@ package struct NodeIdentityFile: Sendable {
           : "The data is unchanged. Start the release of Apus that wrote it, and copy it into a new cluster through SQL."
       )
     }
-    let identity = NodeIdentity(
-      cluster: ClusterID(high: try reader.readFixed(), low: try reader.readFixed()),
-      node: NodeID(try reader.readFixed()), incarnation: try reader.readFixed())
-    let founders = try reader.readOptional { reader throws(CodingError) in try reader.readFolders() }
-    let members = try reader.readArray(minimumSize: 5) { reader throws(CodingError) in
-      let node = NodeID(try reader.readFixed())
-      guard let address = Address(try reader.readString()) else { throw .malformed(what: "address of a node") }
-      return (node, address)
+    let content = try Content(decodingStartOf: Array(bytes[12...]))
+    let members = try content.addresses.mapValues { text in
+      guard let address = Address(text) else { throw CodingError.malformed(what: "address of a node") }
+      return address
     }
     var file = NodeIdentityFile(
-      format: format, identity: identity, founders: founders, members: Dictionary(members) { first, _ in first },
-      path: path)
+      format: format, identity: content.identity, founders: content.founders, members: members, path: path)
     file.isEncrypted = isEncrypted
     return file
   }
@@ -154,19 +148,9 @@ package struct NodeIdentityFile: Sendable {
   }
 
   private func save(to files: any FileSystem) throws {
-    var writer = ByteWriter()
-    writer.writeRaw(Self.magic)
-    writer.writeFixed(format + (isEncrypted ? Self.encryptedFormats : 0))
-    writer.writeFixed(identity.cluster.high)
-    writer.writeFixed(identity.cluster.low)
-    writer.writeFixed(identity.node.rawValue)
-    writer.writeFixed(identity.incarnation)
-    writer.writeOptional(founders) { $0.write($1) }
-    writer.writeArray(members.sorted { $0.key < $1.key }) { writer, member in
-      writer.writeFixed(member.key.rawValue)
-      writer.write("\(member.value)")
-    }
-    try files.replace(path, with: writer.bytes)
+    let stored = FullWidth(format + (isEncrypted ? Self.encryptedFormats : 0))
+    let content = Content(identity: identity, founders: founders, addresses: members.mapValues { "\($0)" })
+    try files.replace(path, with: Self.magic + stored.encoded() + content.encoded())
   }
 }
 
@@ -184,4 +168,22 @@ package struct NodeStartError: Error, CustomStringConvertible {
     self.cause = cause
   }
   package var description: String { hint.map { "\(message)\nhint: \($0)" } ?? message }
+}
+
+/// What follows the magic and the format in the file.
+private struct Content: Record {
+  var identity = NodeIdentity.blank
+  var founders: Folders?
+  var addresses: [NodeID: String] = [:]
+
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&identity)
+    try coder.optional(&founders, blank: [:]) { coder, folders throws(CodingError) in try coder.folders(&folders) }
+    try coder.entries(&addresses, blank: (NodeID(0), ""), minimumSize: 5) { coder, member throws(CodingError) in
+      try coder.fixed(&member.key)
+      try coder.field(&member.value)
+    }
+  }
 }

@@ -23,7 +23,9 @@ struct Source: RowSupply {
   func introduce() async throws -> Introduction { try Introduction(json: try await ask(.introduce)) }
   func register() async throws { _ = try await ask(.register) }
   func stop() async throws -> Stop { try Stop(json: try await ask(.stop)) }
-  func window(since: HybridTime?) async throws -> Window { try Window(decoding: try await ask(.window(since: since))) }
+  func window(since: HybridTime?) async throws -> Window {
+    try Window(decodingStartOf: try await ask(.window(since: since)))
+  }
 
   func image(at time: HybridTime, in job: Job) async throws -> CatalogImage {
     let run = try await ask(.catalog(at: time))
@@ -34,7 +36,7 @@ struct Source: RowSupply {
     var attempt = 1
     while true {
       do {
-        let rows = try Rows(decoding: try await ask(.rows(ranges, since: since, at: time)))
+        let rows = try Rows(decodingStartOf: try await ask(.rows(ranges, since: since, at: time)))
         ranges = rows.resume.map { ranges.intersection(KeyRange(lower: $0, upper: KeyRange.everything.upper)) } ?? []
         return rows
       } catch let error as SQLError where Self.passing.contains(error.state) && attempt < Self.rowAttemptsMax {

@@ -71,7 +71,7 @@ extension SourceRequest {
     case 2: question = .register
     case 3: question = .window(since: try optionalTime())
     case 4: question = .catalog(at: try time())
-    case 5: question = .rows(try reader.readKeyRanges().merged, since: try optionalTime(), at: try time())
+    case 5: question = .rows(try reader.read([KeyRange].self).merged, since: try optionalTime(), at: try time())
     case 6: question = .stop
     default: throw .malformed(what: "request of a standby")
     }
@@ -136,26 +136,20 @@ struct Window: Sendable, VersionedAnswer {
   /// The versions of the catalog's definitions in it, as a `VersionRun`; or all definitions as of its end.
   var catalog: [UInt8]
   var isCatalogWhole: Bool
-
-  var encoded: [UInt8] {
-    var writer = ByteWriter()
-    writer.writeFixed(end.rawValue)
-    writer.writeFixed(clusterVersion)
-    writer.writeFixed(lastID)
-    writer.write(catalog)
-    writer.write(isCatalogWhole)
-    // The source's timeline has the window's end. Standbys of the last release read this.
-    writer.write(true)
-    return writer.bytes
-  }
 }
 
-extension Window {
-  init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    self.init(
-      end: HybridTime(rawValue: try reader.readFixed()), clusterVersion: try reader.readFixed(),
-      lastID: try reader.readFixed(), catalog: try reader.readBytes(), isCatalogWhole: try reader.readBool())
+extension Window: Record {
+  static var blank: Self { Self(end: .zero, clusterVersion: 0, lastID: 0, catalog: [], isCatalogWhole: false) }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&end)
+    try coder.fixed(&clusterVersion)
+    try coder.fixed(&lastID)
+    try coder.field(&catalog)
+    try coder.field(&isCatalogWhole)
+    // The source's timeline has the window's end. Standbys of the last release read this.
+    var mark = true
+    if !coder.isReading { try coder.field(&mark) }
   }
 }
 
@@ -166,21 +160,14 @@ struct Rows: Sendable {
   var deleted: [UInt8] = []
   /// The first key that it does not cover; nil at the end.
   var resume: [UInt8]?
-
-  var encoded: [UInt8] {
-    var writer = ByteWriter()
-    writer.write(written)
-    writer.write(deleted)
-    writer.writeOptional(resume) { $0.write($1) }
-    return writer.bytes
-  }
 }
 
-extension Rows {
-  init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    self.init(
-      written: try reader.readBytes(), deleted: try reader.readBytes(),
-      resume: try reader.readOptional { reader throws(CodingError) in try reader.readBytes() })
+extension Rows: Record {
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&written)
+    try coder.field(&deleted)
+    try coder.field(&resume)
   }
 }

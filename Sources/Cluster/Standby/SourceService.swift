@@ -42,10 +42,10 @@ final class SourceService: Sendable {
     case .register:
       try await StandbySlot(of: request.standby, on: node).create()
       return []
-    case .window(let since): return try await window(since: since, for: request.standby).encoded
+    case .window(let since): return try await window(since: since, for: request.standby).encoded()
     case .catalog(let time): return try await gateway.exportCatalog(since: nil, at: try await past(time)).run
     case .rows(let ranges, let since, let time):
-      return try await rows(of: ranges, since: since, at: try await past(time)).encoded
+      return try await rows(of: ranges, since: since, at: try await past(time)).encoded()
     case .stop:
       _ = try await StandbySlot(of: request.standby, on: node).requireValid()
       return try await WriteStop(node: node).run(for: request.standby).json

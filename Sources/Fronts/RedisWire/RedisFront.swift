@@ -32,8 +32,7 @@ package final class RedisFront: Sendable {
   package func planDecoder(besides plans: @escaping LeaderPlanDecoder) -> LeaderPlanDecoder {
     { [weak services, tables = services.databases.known] bytes, catalog in
       guard BatchTarget.begins(bytes) else { return plans(bytes, catalog) }
-      var reader = ByteReader(bytes)
-      return (try? BatchTarget(from: &reader))?.resolved(in: catalog, by: tables).map {
+      return (try? BatchTarget(decodingStartOf: bytes))?.resolved(in: catalog, by: tables).map {
         ReadBatchPlan($0, services)
       }
     }

@@ -67,62 +67,6 @@ package enum CatalogRecord: Sendable {
     case .slot(let slot): .slot(slot.key)
     }
   }
-
-  package var value: [UInt8] {
-    var writer = ByteWriter()
-    switch self {
-    case .version(let version): writer.writeVarint(version)
-    case .counters(let counters):
-      writer.writeFixed(counters.table)
-      writer.writeVarint(counters.tablet)
-      writer.writeVarint(counters.replica)
-      writer.writeFixed(counters.storage)
-    case .node(let node): writer.write(node)
-    case .table(let table): writer.write(table)
-    case .tablet(let tablet): writer.write(tablet)
-    case .sequence(_, let position): writer.write(position)
-    case .pending(_, let pending): writer.write(pending)
-    case .tablespace(let tablespace): writer.write(tablespace)
-    case .retired(let retired): writer.write(retired)
-    case .nodeNumber(let number): writer.write(number)
-    case .statistics(_, let statistics): writer.write(statistics)
-    case .balance(let isOn): writer.write(isOn)
-    case .clusterVersion(let version): writer.writeFixed(version)
-    case .spentToken(_, let request): writer.write(request)
-    case .note(_, let bytes): writer.write(bytes)
-    case .slot(let slot): writer.write(slot)
-    }
-    return writer.bytes
-  }
-
-  package static func decode(key: Key, value: some Collection<UInt8>) throws(CodingError) -> CatalogRecord {
-    var reader = ByteReader(Array(value))
-    switch key {
-    case .version: return .version(try reader.readVarint())
-    case .counters:
-      return .counters(
-        CatalogCounters(
-          table: try reader.readFixed(), tablet: try reader.readVarint(), replica: try reader.readVarint(),
-          storage: try reader.readFixed()))
-    case .node: return .node(try reader.readNodeDescriptor())
-    case .table: return .table(try reader.readTableDescriptor())
-    case .tablet: return .tablet(try reader.readTabletDescriptor())
-    case .sequence(let id): return .sequence(id, try reader.readSequencePosition())
-    case .pending(let id): return .pending(id, try reader.readPendingTable())
-    case .tablespace: return .tablespace(try reader.readTablespaceDescriptor())
-    case .retired(let key):
-      var retired = try reader.readRetiredRelation()
-      retired.key = key
-      return .retired(retired)
-    case .nodeNumber: return .nodeNumber(try reader.readNodeNumber())
-    case .statistics(let id): return .statistics(id, try reader.readTableStatistics())
-    case .balance: return .balance(isOn: try reader.readBool())
-    case .clusterVersion: return .clusterVersion(try reader.readFixed())
-    case .spentToken(let id): return .spentToken(id, by: try reader.readBytes())
-    case .note(let note): return .note(note, try reader.readBytes())
-    case .slot: return .slot(try reader.readReplicationSlot())
-    }
-  }
 }
 
 extension CatalogRecord.Key {

@@ -41,59 +41,6 @@ package struct CatalogChangeRequest: Sendable {
     self.floor = floor
     self.action = action
   }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeFixed(id.client)
-    writer.writeVarint(id.sequence)
-    writer.writeVarint(floor)
-    switch action {
-    case .change(let change, let owner):
-      writer.write(UInt8(1))
-      writer.write(change)
-      writer.writeOptional(owner) { writer, owner in
-        writer.write(owner.transaction)
-        writer.writeVarint(UInt64(owner.statement))
-      }
-    case .commit(let transaction, let epoch, let commit):
-      writer.write(UInt8(2))
-      writer.write(transaction)
-      writer.writeFixed(epoch)
-      writer.write(commit)
-    case .rollBack(let transaction, let statement, let releasesTables):
-      writer.write(UInt8(releasesTables ? 6 : 3))
-      writer.write(transaction)
-      writer.writeVarint(UInt64(statement))
-    case .abort(let transaction):
-      writer.write(UInt8(4))
-      writer.write(transaction)
-    case .settle(let version, let awaitsWriters):
-      writer.write(UInt8(awaitsWriters ? 5 : 7))
-      writer.writeVarint(version)
-    }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    let client: UInt64 = try reader.readFixed()
-    id = RequestID(client: client, sequence: try reader.readVarint())
-    floor = try reader.readVarint()
-    switch try reader.readByte() {
-    case 1:
-      action = .change(
-        try reader.readCatalogChange(),
-        owner: try reader.readOptional { reader throws(CodingError) in
-          Owner(transaction: try reader.readTransactionID(), statement: try reader.readNarrow())
-        })
-    case 2: action = .commit(try reader.readTransactionID(), epoch: try reader.readFixed(), try reader.readCommitStep())
-    case let tag where tag == 3 || tag == 6:
-      action = .rollBack(try reader.readTransactionID(), to: try reader.readNarrow(), releasesTables: tag == 6)
-    case 4: action = .abort(try reader.readTransactionID())
-    case let tag where tag == 5 || tag == 7: action = .settle(try reader.readVarint(), awaitsWriters: tag == 5)
-    default: throw .malformed(what: "request to the catalog's leader")
-    }
-  }
 }
 
 /// What a change did, and the catalog version that has it.
@@ -151,63 +98,6 @@ package struct SequenceRequest: Sendable {
     self.sequence = sequence
     self.count = count
   }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeFixed(sequence.rawValue)
-    writer.write(counter)
-    writer.writeSigned(count)
-    writer.writeOptional(unused) { writer, unused in
-      writer.writeSigned(unused.first)
-      writer.writeSigned(unused.last)
-    }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    sequence = TableID(try reader.readFixed())
-    counter = try reader.readStorageID()
-    count = try reader.readSigned()
-    unused = try reader.readOptional { reader throws(CodingError) in
-      Unused(first: try reader.readSigned(), last: try reader.readSigned())
-    }
-  }
-}
-
-extension SequenceRange {
-  package func write(to writer: inout ByteWriter) {
-    writer.writeSigned(first)
-    writer.writeSigned(increment)
-    writer.writeSigned(count)
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    first = try reader.readSigned()
-    increment = try reader.readSigned()
-    count = try reader.readSigned()
-  }
-}
-
-extension CatalogChangeOutcome {
-  package func write(to writer: inout ByteWriter) {
-    writer.write(result)
-    writer.writeVarint(version)
-    writer.writeOptional(blocker) { writer, blocker in
-      writer.write(blocker.transaction)
-      writer.writeVarint(UInt64(blocker.table.rawValue))
-    }
-    writer.writeFixed(commitTime.rawValue)
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    result = try reader.readCatalogChangeResult()
-    version = try reader.readVarint()
-    blocker = try reader.readOptional { reader throws(CodingError) in
-      Blocker(transaction: try reader.readTransactionID(), table: TableID(try reader.readNarrow()))
-    }
-    commitTime = HybridTime(rawValue: try reader.readFixed())
-  }
 }
 
 /// Asks a node to answer when it has a version of the catalog.
@@ -219,19 +109,6 @@ package struct AwaitCatalogRequest: Sendable {
   package init(version: UInt64, awaitsWriters: Bool) {
     self.version = version
     self.awaitsWriters = awaitsWriters
-  }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(version)
-    if !awaitsWriters { writer.write(false) }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    version = try reader.readVarint()
-    awaitsWriters = reader.isAtEnd ? true : try reader.readBool()
   }
 }
 
@@ -245,5 +122,44 @@ extension CatalogChange {
     case .endReadLeases: false
     default: true
     }
+  }
+}
+
+extension SequenceRequest: Record {
+  package static var blank: Self { Self(sequence: TableID(0), counter: StorageID(table: 0, index: 0), count: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&sequence)
+    try coder.field(&counter)
+    try coder.field(&count)
+    try coder.field(&unused)
+  }
+}
+
+extension SequenceRequest.Unused: Record {
+  package static var blank: Self { Self(first: 0, last: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&first)
+    try coder.field(&last)
+  }
+}
+
+extension SequenceRange: Record {
+  package static var blank: Self { Self(first: 0, increment: 0, count: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&first)
+    try coder.field(&increment)
+    try coder.field(&count)
+  }
+}
+
+extension AwaitCatalogRequest: Record {
+  package static var blank: Self { Self(version: 0, awaitsWriters: true) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&version)
+    if coder.hasMore(if: !awaitsWriters) { try coder.field(&awaitsWriters) }
   }
 }

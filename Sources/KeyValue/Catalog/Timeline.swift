@@ -34,23 +34,10 @@ package struct Timeline: Sendable, Equatable {
     spans[0] = oldest.lowerBound...spans[0].upperBound
   }
 
-  package var encoded: [UInt8] {
-    var writer = ByteWriter()
-    for span in spans {
-      writer.writeFixed(span.lowerBound.rawValue)
-      writer.writeFixed(span.upperBound.rawValue)
-    }
-    return writer.bytes
-  }
+  package var encoded: [UInt8] { spans.flatMap { $0.encoded() } }
 
   package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    while !reader.isAtEnd {
-      let first = HybridTime(rawValue: try reader.readFixed())
-      let last = HybridTime(rawValue: try reader.readFixed())
-      guard first <= last else { throw .malformed(what: "span of a timeline") }
-      add(first...last)
-    }
+    self.init(try ClosedRange<HybridTime>.all(in: bytes))
   }
 }
 

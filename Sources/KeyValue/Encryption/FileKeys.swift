@@ -51,10 +51,11 @@ package final class FileKeys: LogCipher {
   }
 
   package func decrypt(_ record: ArraySlice<UInt8>) -> [UInt8]? {
-    var head = ByteReader(record.prefix(Self.recordHeadByteCount))
-    guard let id = try? head.readFixed(UInt64.self), let counter = try? head.readRaw(count: Cipher.counterByteCount),
+    let head = Array(record.prefix(Self.recordHeadByteCount))
+    guard head.count == Self.recordHeadByteCount, let id = try? FullWidth<UInt64>(decodingStartOf: head).value,
       let key = log.withLock({ $0.all[id] })
     else { return nil }
+    let counter = Array(head.suffix(Cipher.counterByteCount))
     var body = Array(record.dropFirst(Self.recordHeadByteCount))
     Cipher.apply(key: key, counter: counter, to: &body)
     return body

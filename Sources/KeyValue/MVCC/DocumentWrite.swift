@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Storage
 
@@ -52,68 +51,5 @@ extension WriteBatch {
       writeID += 1
     }
     return writeID
-  }
-}
-
-extension ByteWriter {
-  package mutating func write(_ writes: [DocumentWrite]) {
-    writeArray(writes) { $0.write($1) }
-  }
-
-  mutating func write(_ document: DocumentWrite) {
-    write(document.documentKey)
-    if let steps = document.steps {
-      write(UInt8(5))
-      write(steps)
-    }
-    if let row = document.packedRow {
-      write(UInt8(document.fate == .kept ? 1 : document.fate == .moved ? 3 : 4))
-      write(row)
-    } else {
-      write(UInt8(document.fate == .moved ? 2 : 0))
-    }
-  }
-}
-
-extension ByteReader {
-  package mutating func readDocumentWrites() throws(CodingError) -> [DocumentWrite] {
-    try readArray(minimumSize: 2) { reader throws(CodingError) in try reader.readDocumentWrite() }
-  }
-
-  mutating func readDocumentWrite() throws(CodingError) -> DocumentWrite { try skipDocumentWrite().write(in: bytes) }
-
-  @inline(__always)
-  mutating func skipDocumentWrite() throws(CodingError) -> DocumentPlaces {
-    let key = try skipCountedBytes()
-    var form = try readByte()
-    let steps = form == 5 ? try skipCountedBytes() : nil
-    if steps != nil { form = try readByte() }
-    guard form <= 4 else { throw .malformed(what: "document") }
-    return DocumentPlaces(
-      key: key, row: form == 0 || form == 2 ? nil : try skipCountedBytes(),
-      fate: form == 1 ? .kept : form == 2 || form == 3 ? .moved : .deleted, steps: steps)
-  }
-
-  @inline(__always) private mutating func skipCountedBytes() throws(CodingError) -> Range<Int> {
-    let count = try readEntryCount()
-    guard count <= remaining else { throw .malformed(what: "count") }
-    position += count
-    return position - count..<position
-  }
-}
-
-/// Where the parts of a `DocumentWrite` lie among a reader's bytes.
-struct DocumentPlaces {
-  let key: Range<Int>
-  let row: Range<Int>?
-  let fate: RowFate
-  let steps: Range<Int>?
-
-  var byteCount: Int { key.count + (row?.count ?? 0) + (steps?.count ?? 0) }
-
-  func write(in bytes: [UInt8]) -> DocumentWrite {
-    var write = DocumentWrite(documentKey: Array(bytes[key]), packedRow: row.map { Array(bytes[$0]) }, fate: fate)
-    write.steps = steps.map { Array(bytes[$0]) }
-    return write
   }
 }

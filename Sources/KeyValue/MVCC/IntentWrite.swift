@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Schema
 import Storage
@@ -34,20 +33,5 @@ enum IntentValue {
     guard value.count >= 2 else { throw .corrupt("an intent without a tag") }
     guard value[1] <= VersionTag.rowAfterDelete else { throw .corrupt("an intent with tag \(value[1])") }
     return (value[1] == VersionTag.tombstone, VersionTag.fate(value.extracting(1...)))
-  }
-
-  /// What the intent writes.
-  static func write(of value: Span<UInt8>, at documentKey: [UInt8]) throws(StorageError) -> DocumentWrite {
-    if hasSteps(value) {
-      var keyless = Array(copying: value.extracting(1...))
-      keyless[0] = 0
-      var reader = ByteReader(keyless)
-      guard var write = try? reader.readDocumentWrite() else { throw .corrupt("an intent with damaged steps") }
-      write.documentKey = documentKey
-      return write
-    }
-    let (isDeletion, fate) = try form(of: value)
-    let row = isDeletion ? nil : Array(copying: value.extracting(2...))
-    return DocumentWrite(documentKey: documentKey, packedRow: row, fate: fate)
   }
 }

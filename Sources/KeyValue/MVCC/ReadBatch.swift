@@ -46,31 +46,21 @@ package struct BatchLimits: Sendable {
 
 /// What a resume token holds: the key between what was read and what is left, and how many rows the read has given.
 package struct ResumeToken {
-  private static let format = Format.resumeToken.version
   package var key: [UInt8]
   package var rowCount: Int
-
-  package var encoded: [UInt8] {
-    var writer = ByteWriter(reservingCapacity: key.count + 8)
-    writer.write(Self.format)
-    writer.writeCount(rowCount)
-    writer.write(key)
-    return writer.bytes
-  }
 
   package init(key: [UInt8], rowCount: Int) {
     self.key = key
     self.rowCount = rowCount
   }
+}
 
-  package init(_ bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    guard try reader.readByte() == Self.format, let count = Int(exactly: try reader.readVarint())
-    else {
-      throw .malformed(what: "resume token")
-    }
-    rowCount = count
-    key = try reader.readBytes()
-    guard reader.isAtEnd else { throw .malformed(what: "resume token") }
+extension ResumeToken: Record {
+  package static var blank: Self { Self(key: [], rowCount: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(Format.resumeToken.version, of: "a resume token")
+    try coder.field(&rowCount)
+    try coder.field(&key)
   }
 }

@@ -129,9 +129,7 @@ package struct Rekeyer: Sendable {
     for position in target.retyped {
       var writer = ByteWriter()
       writer.write(values[position])
-      var reader = ByteReader(writer.bytes)
-      reader.renumbering = renumbering
-      values[position] = try reader.readDatum()
+      values[position] = try Datum(decodingStartOf: writer.bytes, renumbering: renumbering)
     }
     for position in target.naming {
       let type = target.relation.columns[position].type.kind

@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Schema
 import Storage
@@ -24,51 +23,6 @@ package struct RowStep: Hashable, Sendable {
   package init(transaction: UInt64, number: UInt32) {
     self.transaction = transaction
     self.number = number
-  }
-
-  /// For a `DocumentWrite` that is this step.
-  package var record: [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 24)
-    writer.write(UInt8(0))
-    writer.write(UInt8(isInternal ? 1 : 0) | (newKey == nil ? 0 : 2) | (isArrival ? 4 : 0))
-    writer.writeFixed(transaction)
-    writer.writeVarint(UInt64(number))
-    writer.writeVarint(UInt64(place))
-    if let newKey { writer.write(newKey) }
-    return writer.bytes
-  }
-
-  /// The steps of a record with their rows. The row of a deletion is empty.
-  /// - Parameter own: the row of the version that has the record.
-  package static func all(in record: [UInt8], own: ArraySlice<UInt8>) throws(CodingError)
-    -> [(step: RowStep, row: ArraySlice<UInt8>)]
-  {
-    var reader = ByteReader(record)
-    var all: [(step: RowStep, row: ArraySlice<UInt8>)] = []
-    while !reader.isAtEnd {
-      let form = try reader.readByte()
-      guard form <= 2 else { throw .malformed(what: "row of a step") }
-      let row = form == 0 ? own : form == 1 ? [] : try reader.readBytes()[...]
-      let flags = try reader.readByte()
-      var step = RowStep(transaction: try reader.readFixed(), number: try reader.readNarrow())
-      step.place = try reader.readNarrow()
-      step.isInternal = flags & 1 != 0
-      step.newKey = flags & 2 == 0 ? nil : try reader.readBytes()
-      step.isArrival = flags & 4 != 0
-      all.append((step, row))
-    }
-    return all
-  }
-}
-
-extension DocumentWrite {
-  /// Its record of steps with its own row in it, for a version that has a later row.
-  package var replacedSteps: [UInt8] {
-    guard let steps else { return [] }
-    var writer = ByteWriter()
-    writer.write(UInt8(packedRow == nil ? 1 : 2))
-    if let packedRow { writer.write(packedRow) }
-    return writer.bytes + steps.dropFirst()
   }
 }
 

@@ -6,7 +6,7 @@ import Storage
 ///
 /// Each entry is three counts, then bytes: what its key shares with the key before, the rest of the key, and the packed row.
 package struct SortedRun: Hashable, Sendable {
-  fileprivate var bytes: [UInt8] = []
+  private(set) var bytes: [UInt8] = []
   package private(set) var count = 0
   /// Empty while there is no entry.
   package private(set) var firstKey: [UInt8] = []
@@ -67,54 +67,10 @@ package struct SortedRun: Hashable, Sendable {
     return piece.isEmpty ? pieces : pieces + [piece]
   }
 
-  /// Goes over the entries of a run.
-  package struct Entries {
-    private var reader: ByteReader
-    private var rowStart = 0
-    /// Of the entry that `next` has stopped at.
-    package private(set) var key: [UInt8] = []
-
-    package init(of run: SortedRun) { reader = ByteReader(run.bytes) }
-
-    package var row: ArraySlice<UInt8> { reader.bytes[rowStart..<reader.position] }
-
-    @inline(__always) fileprivate func put(into batch: inout WriteBatch, at time: HybridTime) {
-      let bytes = reader.bytes
-      let all = bytes.span
-      batch.putVersion(
-        .regular, of: key.span, time: time, writeID: 0, row: all.extracting(rowStart..<reader.position),
-        isDeletion: false, fate: .kept)
-    }
-
-    /// - Returns: false at the end. The bytes of a run are checked when it is decoded.
-    package mutating func next() -> Bool { (try? advance()) ?? false }
-
-    /// The next entries, up to the one that reaches a size. Nil at the end.
-    package mutating func nextPiece(bytes: Int) -> SortedRun? {
-      var piece = SortedRun()
-      while piece.byteCount < bytes, next() { _ = row.withUnsafeBytes { piece.append(key, row: $0) } }
-      return piece.isEmpty ? nil : piece
-    }
-
-    fileprivate mutating func advance() throws(CodingError) -> Bool {
-      if reader.isAtEnd { return false }
-      let shared = try reader.readEntryCount()
-      let (restCount, rowCount) = (try reader.readEntryCount(), try reader.readEntryCount())
-      let start = reader.position
-      guard shared <= key.count, restCount > 0, restCount + rowCount <= reader.remaining,
-        shared == key.count || reader.bytes[start] > key[shared]
-      else { throw .malformed(what: "entry of a sorted run") }
-      reader.withBytes(start..<start + restCount) { key.replace(after: shared, with: $0) }
-      rowStart = start + restCount
-      reader.position = rowStart + rowCount
-      return true
-    }
-  }
-
   package func write(to writer: inout ByteWriter) { writer.write(bytes) }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    bytes = try reader.readBytes()
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    self.bytes = bytes
     var entries = Entries(of: self)
     while try entries.advance() {
       if count == 0 { firstKey = entries.key }

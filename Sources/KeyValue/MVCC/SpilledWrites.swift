@@ -1,4 +1,3 @@
-import Coding
 import Keys
 
 /// Which of a store's intents are those of one transaction, and which of them count.
@@ -57,25 +56,5 @@ extension [ClosedRange<UInt32>] {
       return true
     }
     insert(added, at: firstIndex { $0.lowerBound > added.upperBound } ?? count)
-  }
-}
-
-extension ByteWriter {
-  package mutating func write(_ statements: [ClosedRange<UInt32>]) {
-    writeArray(statements) { writer, range in
-      writer.writeFixed(range.lowerBound)
-      writer.writeFixed(range.upperBound)
-    }
-  }
-}
-
-extension ByteReader {
-  package mutating func readStatementRanges() throws(CodingError) -> [ClosedRange<UInt32>] {
-    try readArray(minimumSize: 8) { reader throws(CodingError) in
-      let lower: UInt32 = try reader.readFixed()
-      let upper: UInt32 = try reader.readFixed()
-      guard lower <= upper else { throw .malformed(what: "range of statements") }
-      return lower...upper
-    }
   }
 }

@@ -1,4 +1,3 @@
-import Coding
 import DequeModule
 import Keys
 import Schema
@@ -10,7 +9,7 @@ import Storage
 /// It lives in the memory of the tablet's leader. Reads of the transaction see it over the stored rows (`OverlayView`).
 /// Of a large transaction the oldest writes leave for the store (`beginLeaving`), and stay here until they are there.
 package struct TransactionOverlay: Sendable {
-  fileprivate struct Entry: Sendable {
+  struct Entry: Sendable {
     /// The statement that wrote.
     var statement: UInt32
     var write: DocumentWrite
@@ -27,14 +26,14 @@ package struct TransactionOverlay: Sendable {
   /// and does not look back, so most of its entries leave without ever being hashed.
   private var unhashedCount = 0
   /// Every write, in order. The first has the number `firstNumber`.
-  private var entries: Deque<Entry> = []
+  private(set) var entries: Deque<Entry> = []
   private var firstNumber = 0
   /// By relation: all keys that were written since it was empty are between these two, and its entries are before the number `end`.
   private var bounds = SmallDictionary<UInt64, (first: [UInt8], last: [UInt8], end: Int)>()
   /// How many of the first entries are on their way to the store.
-  private var leavingCount = 0
+  private(set) var leavingCount = 0
   /// The statement of the last one that has left and counts.
-  private var leftThrough: UInt32 = 0
+  var leftThrough: UInt32 = 0
   /// In key order; nil when something has changed since it was made.
   private var sorted: [DocumentWrite]?
   /// The keys of the entries before `indexedEnd`, in sorted runs of falling length.
@@ -208,19 +207,6 @@ package struct TransactionOverlay: Sendable {
 
   // MARK: Coding
 
-  /// Every write with its statement, so that the reader has the way back, too.
-  package func write(to writer: inout ByteWriter) {
-    precondition(leavingCount == 0, "\(leavingCount) writes are on their way to the store")
-    writer.writeVarint(UInt64(leftThrough))
-    writer.write(entries.map(\.write))
-    for entry in entries { writer.writeVarint(UInt64(entry.statement)) }
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    leftThrough = try reader.readNarrow()
-    for write in try reader.readDocumentWrites() { put([write], statement: try reader.readNarrow()) }
-  }
-
   // MARK: Looking
 
   /// What a commit applies: `writes`, each with the steps that it has replaced.
@@ -335,7 +321,7 @@ package struct TransactionOverlay: Sendable {
 package struct OverlayView: Sendable {
   /// As the overlay has them; empty in one for scans.
   fileprivate var latest: SmallDictionary<HashedKey, Int> = [:]
-  fileprivate var entries: Deque<TransactionOverlay.Entry> = []
+  fileprivate(set) var entries: Deque<TransactionOverlay.Entry> = []
   fileprivate var firstNumber = 0
   /// Later entries do not count.
   fileprivate var lastStatement = UInt32.max

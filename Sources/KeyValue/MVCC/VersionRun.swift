@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Storage
 
@@ -36,45 +35,6 @@ package struct VersionRun: Sendable {
     value.withUnsafeBytes { value in
       let row = UnsafeRawBufferPointer(rebasing: value.suffix(isRow ? value.count - 1 : 0))
       key.withUnsafeBytes { append($0, time: time, row: row) }
-    }
-  }
-
-  package struct Entries {
-    private var reader: ByteReader
-    private var rowStart = 0
-    /// Of the entry that `next` has stopped at.
-    package private(set) var key: [UInt8] = []
-    package private(set) var time = HybridTime.zero
-
-    package init(of bytes: [UInt8]) { reader = ByteReader(bytes) }
-
-    /// Empty for a deletion.
-    package var row: ArraySlice<UInt8> { reader.bytes[rowStart..<reader.position] }
-
-    /// Adds the row to a run, under the entry's key with another beginning.
-    /// - Parameter newKey: has that beginning, of `prefixCount` bytes, and gets the rest.
-    /// - Returns: as `SortedRun.append` does.
-    package func append(to run: inout SortedRun, under newKey: inout [UInt8], prefixCount: Int) -> Bool {
-      key.withUnsafeBytes {
-        newKey.replace(after: prefixCount, with: UnsafeRawBufferPointer(rebasing: $0.dropFirst(prefixCount)))
-      }
-      return reader.withBytes(rowStart..<reader.position) { run.append(newKey, row: $0) }
-    }
-
-    /// - Returns: false at the end.
-    package mutating func next() throws(CodingError) -> Bool {
-      if reader.isAtEnd { return false }
-      let shared = try reader.readEntryCount()
-      let (restCount, rowCount) = (try reader.readEntryCount(), try reader.readEntryCount())
-      time = HybridTime(rawValue: try reader.readFixed())
-      guard shared <= key.count, restCount + rowCount <= reader.remaining else {
-        throw .malformed(what: "entry of a run of versions")
-      }
-      let start = reader.position
-      reader.withBytes(start..<start + restCount) { key.replace(after: shared, with: $0) }
-      rowStart = start + restCount
-      reader.position = rowStart + rowCount
-      return true
     }
   }
 }

@@ -192,8 +192,8 @@ extension Configuration {
   }
 }
 
-extension HardState {
-  package func encode(into writer: inout ByteWriter) {
+extension HardState: Coded {
+  package func write(to writer: inout ByteWriter) {
     writer.writeVarint(term.raw)
     writer.writeOptional(vote) { $0.writeVarint($1.raw) }
     writer.writeVarint(horizon)
@@ -203,5 +203,19 @@ extension HardState {
     let term = Term(try reader.readVarint())
     let vote = try reader.readOptional { reader throws(CodingError) in ReplicaID(try reader.readVarint()) }
     self.init(term: term, vote: vote, horizon: try reader.readVarint())
+  }
+}
+
+extension Entry {
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 32)
+    encode(into: &writer)
+    return writer.bytes
+  }
+
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    try self.init(from: &reader)
+    guard reader.isAtEnd else { throw .malformed(what: "entry length") }
   }
 }

@@ -37,22 +37,18 @@ package struct DeadlockProbe: Sendable, Hashable {
     }
   }
 
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeArray(path) { $0.write($1) }
-    writer.write(target)
-    return writer.bytes
-  }
-
   package init(path: [TransactionID], target: TransactionID) {
     self.path = path
     self.target = target
   }
+}
 
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    path = try reader.readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() }
-    target = try reader.readTransactionID()
-    guard path.count <= Self.lengthMax else { throw .malformed(what: "path of a probe") }
+extension DeadlockProbe: Record {
+  package static var blank: Self { Self(path: [], target: TransactionID(start: .zero, client: 0, gateway: NodeID(0))) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&path, minimumSize: 17)
+    try coder.field(&target)
+    try coder.require(path.count <= Self.lengthMax, "path of a probe")
   }
 }

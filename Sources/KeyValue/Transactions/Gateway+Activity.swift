@@ -11,9 +11,7 @@ import Transport
 /// SQL front its own sessions, so that these are questions to all live nodes at the same time.
 extension Gateway {
   package func openTransactions() async -> [TransactionActivity] {
-    let others = await askOthers(.openTransactions) { reader throws(CodingError) in
-      try reader.readArray(minimumSize: 20) { reader throws(CodingError) in try TransactionActivity(from: &reader) }
-    }
+    let others = await askOthers(.openTransactions) { try [TransactionActivity](decodingStartOf: $0, minimumSize: 20) }
     let all = await ownAndStrandedTransactions() + others.joined()
     // Its gateway knows most of a transaction. Without that, each leader knows of its own tablet.
     return Dictionary(grouping: all, by: \.id).sorted { $0.key < $1.key }.map { _, reports in
@@ -35,16 +33,14 @@ extension Gateway {
   }
 
   package func otherSessions() async -> [SessionStatus] {
-    let others = await askOthers(.sessions) { reader throws(CodingError) in try reader.readSessions() }
+    let others = await askOthers(.sessions) { try SessionList(decodingStartOf: $0).sessions }
     return others.joined().sorted { $0.processID < $1.processID }
   }
 
   package func tell(_ messages: [ChannelMessage]) async {
-    var writer = ByteWriter()
-    writer.writeArray(messages) { $1.write(to: &$0) }
     let transport = router.transport
     _ = await transport.fanout.send(
-      NodeService.channelMessages.rawValue, writer.bytes, on: Set(messages.map(\.topic)),
+      NodeService.channelMessages.rawValue, messages.encoded(), on: Set(messages.map(\.topic)),
       to: transport.peerStatus().keys.sorted())
   }
 
@@ -69,16 +65,14 @@ extension Gateway {
   /// Asks every other live node, at the same time; those that do not answer in time are left out.
   package func askOthers<Answer: Sendable>(
     _ service: NodeService, _ request: [UInt8] = [],
-    _ read: @escaping @Sendable (inout ByteReader) throws(CodingError) -> Answer
+    _ decode: @escaping @Sendable ([UInt8]) throws -> Answer
   ) async -> [Answer] {
     await withTaskGroup(of: Answer?.self) { group in
       for node in services.liveNodes().sorted() where node != router.node {
         group.addTask {
           let bytes = try? await self.router.transport.call(
             service.rawValue, request, to: node, timeoutNanoseconds: Self.askTimeout)
-          guard let bytes else { return nil }
-          var reader = ByteReader(bytes)
-          return try? read(&reader)
+          return bytes.flatMap { try? decode($0) }
         }
       }
       var answers: [Answer] = []
@@ -92,26 +86,14 @@ extension Gateway {
 package struct SignalRequest: Hashable, Sendable {
   package var processID: Int32
   package var signal: SessionSignal
+}
 
-  func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(UInt64(UInt32(bitPattern: processID)))
-    writer.writeVarint(UInt64(signal.rawValue))
-    return writer.bytes
-  }
+extension SignalRequest: Record {
+  package static var blank: Self { Self(processID: 0, signal: .cancel) }
 
-  init(processID: Int32, signal: SessionSignal) {
-    self.processID = processID
-    self.signal = signal
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    processID = Int32(bitPattern: try reader.readNarrow())
-    guard let known = SessionSignal(rawValue: try reader.readNarrow()) else {
-      throw CodingError.malformed(what: "session signal")
-    }
-    signal = known
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.bitPattern(&processID)
+    try coder.byte(&signal)
   }
 }
 
@@ -144,53 +126,41 @@ extension GatewayTransaction {
   }
 }
 
-extension TransactionActivity {
-  func write(to writer: inout ByteWriter) {
-    writer.write(id)
-    writer.writeOptional(processID) { $0.writeVarint(UInt64(UInt32(bitPattern: $1))) }
-    writer.writeVarint(UInt64(isolation.rawValue))
-    writer.write(isReadOnly)
-    writer.writeVarint(startMicroseconds)
-    writer.writeVarint(ageMicroseconds)
-    writer.writeArray(touched) { writer, tablet in
-      writer.writeVarint(tablet.tablet.rawValue)
-      writer.writeArray(tablet.relations.sorted { $0.key < $1.key }) { writer, relation in
-        writer.writeVarint(UInt64(relation.key.rawValue))
-        writer.write(relation.value)
-      }
-      writer.writeVarint(tablet.pendingBytes)
-    }
-    writer.writeOptional(wait) { writer, wait in
-      writer.writeArray(wait.blockers) { $0.write($1) }
-      writer.writeVarint(UInt64(wait.table.rawValue))
-      writer.writeVarint(wait.sinceMicroseconds)
-    }
+extension TransactionActivity: Record {
+  package static var blank: Self {
+    Self(
+      id: TransactionID(start: .zero, client: 0, gateway: NodeID(0)), processID: nil, isolation: .readCommitted,
+      isReadOnly: false, startMicroseconds: 0, ageMicroseconds: 0, touched: [], wait: nil)
   }
 
-  init(from reader: inout ByteReader) throws(CodingError) {
-    let id = try reader.readTransactionID()
-    let processID = try reader.readOptional { reader throws(CodingError) in
-      Int32(bitPattern: try reader.readNarrow())
-    }
-    guard let isolation = IsolationLevel(rawValue: try reader.readNarrow()) else {
-      throw CodingError.malformed(what: "isolation level")
-    }
-    self.init(
-      id: id, processID: processID, isolation: isolation, isReadOnly: try reader.readBool(),
-      startMicroseconds: try reader.readVarint(), ageMicroseconds: try reader.readVarint(),
-      touched: try reader.readArray(minimumSize: 3) { reader throws(CodingError) in
-        let tablet = TabletID(try reader.readVarint())
-        var relations: [TableID: Bool] = [:]
-        for _ in 0..<(try reader.readCount(minimumSize: 2)) {
-          relations[TableID(try reader.readNarrow())] = try reader.readBool()
-        }
-        return Touched(tablet: tablet, relations: relations, pendingBytes: try reader.readVarint())
-      },
-      wait: try reader.readOptional { reader throws(CodingError) in
-        Wait(
-          blockers: try reader.readArray(minimumSize: 17) { reader throws(CodingError) in
-            try reader.readTransactionID()
-          }, table: TableID(try reader.readNarrow()), sinceMicroseconds: try reader.readVarint())
-      })
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&id)
+    try coder.optional(&processID, blank: 0) { coder, id throws(CodingError) in try coder.bitPattern(&id) }
+    try coder.byte(&isolation)
+    try coder.field(&isReadOnly)
+    try coder.field(&startMicroseconds)
+    try coder.field(&ageMicroseconds)
+    try coder.field(&touched, minimumSize: 3)
+    try coder.field(&wait)
+  }
+}
+
+extension TransactionActivity.Touched: Record {
+  package static var blank: Self { Self(tablet: TabletID(0), relations: [:], pendingBytes: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablet)
+    try coder.field(&relations)
+    try coder.field(&pendingBytes)
+  }
+}
+
+extension TransactionActivity.Wait: Record {
+  package static var blank: Self { Self(blockers: [], table: TableID(0), sinceMicroseconds: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&blockers, minimumSize: 17)
+    try coder.field(&table)
+    try coder.field(&sinceMicroseconds)
   }
 }

@@ -18,9 +18,7 @@ extension Gateway {
       if node == router.node {
         for report in share { begin(probesOf: report) }
       } else {
-        var writer = ByteWriter()
-        writer.writeArray(share) { $1.write(to: &$0) }
-        send(.waitReports, writer.bytes, to: node)
+        send(.waitReports, share.encoded(), to: node)
       }
     }
   }
@@ -59,10 +57,7 @@ extension Gateway {
         if victim.gateway == router.node {
           sacrifice(victim, cycle)
         } else {
-          var writer = ByteWriter()
-          writer.write(victim)
-          writer.writeArray(cycle) { $0.write($1) }
-          send(.deadlockVictim, writer.bytes, to: victim.gateway)
+          send(.deadlockVictim, CodedPair(victim, cycle).encoded(), to: victim.gateway)
         }
       }
     }
@@ -103,42 +98,31 @@ extension Gateway {
     // The frame of the answer has this node's clock.
     transport.handle(NodeService.clock.rawValue, on: loop) { _, _, _ in [] }
     transport.handle(NodeService.heartbeat.rawValue, on: loop) { _, bytes, _ in
-      try await Heartbeat(decoding: bytes).deliver(to: self.router.tablets)
+      try await Heartbeat(decodingStartOf: bytes).deliver(to: self.router.tablets)
       return []
     }
     transport.handle(NodeService.keepsLocks.rawValue, on: loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      let transaction = try reader.readTransactionID()
-      return [self.keepsLocks(transaction) ? 1 : 0]
+      [self.keepsLocks(try TransactionID(decodingStartOf: bytes)) ? 1 : 0]
     }
     transport.handle(NodeService.openTransactions.rawValue, on: loop) { _, _, _ in
-      var writer = ByteWriter()
-      writer.writeArray(await self.ownAndStrandedTransactions()) { $1.write(to: &$0) }
-      return writer.bytes
+      await self.ownAndStrandedTransactions().encoded()
     }
     transport.handle(NodeService.historyHolds.rawValue, on: loop) { _, _, _ in self.encodedHolds() }
     transport.handle(NodeService.tableUsers.rawValue, on: loop) { _, bytes, _ in
-      var writer = ByteWriter()
-      writer.writeArray(self.ownUsers(try TableUsersRequest(decoding: bytes))) { $0.write($1) }
-      return writer.bytes
+      self.ownUsers(try TableUsersRequest(decodingStartOf: bytes)).encoded()
     }
     transport.handle(NodeService.relationSizes.rawValue, on: loop) { _, _, _ in await self.encodedRelationSizes() }
     transport.handle(NodeService.waitReports.rawValue, on: loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      for report in try reader.readArray({ reader throws(CodingError) in try WaitReport(from: &reader) }) {
-        self.begin(probesOf: report)
-      }
+      for report in try [WaitReport](decodingStartOf: bytes) { self.begin(probesOf: report) }
       return []
     }
     transport.handle(NodeService.deadlockProbe.rawValue, on: loop) { _, bytes, _ in
-      self.arrived(try DeadlockProbe(decoding: bytes))
+      self.arrived(try DeadlockProbe(decodingStartOf: bytes))
       return []
     }
     transport.handle(NodeService.deadlockVictim.rawValue, on: loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      let victim = try reader.readTransactionID()
-      self.sacrifice(
-        victim, try reader.readArray { reader throws(CodingError) in try reader.readTransactionID() })
+      let deadlock = try CodedPair<TransactionID, [TransactionID]>(decodingStartOf: bytes)
+      self.sacrifice(deadlock.first, deadlock.second)
       return []
     }
   }

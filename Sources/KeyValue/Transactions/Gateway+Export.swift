@@ -62,7 +62,7 @@ extension Gateway {
       ) { node, timeout in
         if node == router.node { return .answer(await router.tablets.host(of: tablet.id).export(request)) }
         return await router.remote(node, .export, request.encoded(), timeout: timeout) {
-          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try ExportAnswer(from: &reader) }
+          try TabletAnswer(decoding: $0)
         }
       }
       if case .failed(let error) = answer {

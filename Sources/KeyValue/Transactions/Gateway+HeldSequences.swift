@@ -41,15 +41,13 @@ extension Gateway {
 
   func serveSequences() {
     router.transport.handle(NodeService.heldValues.rawValue, on: router.loop) { _, bytes, _ in
-      let request = try HeldValuesRequest(decoding: bytes)
+      let request = try HeldValuesRequest(decodingStartOf: bytes)
       return await self.answer(request, within: self.router.settings.attemptNanoseconds / 2).encoded {
         $0.write(values: $1)
       }
     }
     router.transport.handle(NodeService.leftValues.rawValue, on: router.loop) { _, bytes, _ in
-      var writer = ByteWriter()
-      if let count = self.sequences.left(try LeftValuesRequest(decoding: bytes)) { writer.writeSigned(count) }
-      return writer.bytes
+      self.sequences.left(try LeftValuesRequest(decodingStartOf: bytes))?.encoded() ?? []
     }
   }
 
@@ -132,8 +130,7 @@ extension Gateway {
         group.addTask {
           let bytes = try? await router.transport.call(
             NodeService.leftValues.rawValue, request.encoded(), to: node, timeoutNanoseconds: Self.searchNanoseconds)
-          var reader = ByteReader(bytes ?? [])
-          return try? reader.readSigned()
+          return bytes.flatMap { try? Int64(decodingStartOf: $0) }
         }
       }
       defer { group.cancelAll() }

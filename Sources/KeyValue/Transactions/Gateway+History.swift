@@ -46,21 +46,16 @@ extension Gateway {
   }
 
   private func historyReports() async -> [NodeID: (holds: [HistoryHold], isCramped: Bool)] {
-    let others = await askOthers(.historyHolds) { reader throws(CodingError) in
-      let node = NodeID(try reader.readNarrow())
-      let holds = try reader.readArray { reader throws(CodingError) in try HistoryHold(from: &reader, of: node) }
-      return (node, (holds: holds, isCramped: try reader.readBool()))
+    let others = await askOthers(.historyHolds) { bytes in
+      let report = try HoldsReport(decodingStartOf: bytes)
+      return (report.node, (holds: report.holds, isCramped: report.isCramped))
     }
     let own = (holds: ownHolds(), isCramped: router.tablets.hosts[0].isCramped)
     return Dictionary(others + [(router.node, own)]) { first, _ in first }
   }
 
   func encodedHolds() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(UInt64(router.node.rawValue))
-    writer.writeArray(ownHolds()) { $1.write(to: &$0) }
-    writer.write(router.tablets.hosts[0].isCramped)
-    return writer.bytes
+    HoldsReport(node: router.node, holds: ownHolds(), isCramped: router.tablets.hosts[0].isCramped).encoded()
   }
 
   private func ownHolds() -> [HistoryHold] {
@@ -93,23 +88,27 @@ extension GatewayTransaction {
   }
 }
 
-extension HistoryHold {
-  fileprivate func write(to writer: inout ByteWriter) {
-    writer.write(kind.rawValue)
-    writer.writeOptional(processID) { $0.writeVarint(UInt64(UInt32(bitPattern: $1))) }
-    writer.writeOptional(transaction) { $0.write($1) }
-    writer.writeFixed(time.rawValue)
-    writer.writeVarint(ageMicroseconds)
-    writer.writeVarint(limitMicroseconds)
-  }
+/// What holds history back at one node.
+private struct HoldsReport: Record {
+  var node = NodeID(0)
+  var holds: [HistoryHold] = []
+  var isCramped = false
 
-  fileprivate init(from reader: inout ByteReader, of node: NodeID) throws(CodingError) {
-    guard let kind = Kind(rawValue: try reader.readByte()) else { throw .malformed(what: "kind of a history hold") }
-    self.init(
-      kind: kind, node: node,
-      processID: try reader.readOptional { reader throws(CodingError) in Int32(bitPattern: try reader.readNarrow()) },
-      transaction: try reader.readOptional { reader throws(CodingError) in try reader.readTransactionID() },
-      time: HybridTime(rawValue: try reader.readFixed()), ageMicroseconds: try reader.readVarint(),
-      limitMicroseconds: try reader.readVarint())
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&node)
+    let blank = HistoryHold(
+      kind: .snapshot, node: node, processID: nil, transaction: nil, time: .zero, ageMicroseconds: 0,
+      limitMicroseconds: 0)
+    try coder.array(&holds, blank: blank) { coder, hold throws(CodingError) in
+      try coder.byte(&hold.kind)
+      try coder.optional(&hold.processID, blank: 0) { coder, id throws(CodingError) in try coder.bitPattern(&id) }
+      try coder.field(&hold.transaction)
+      try coder.field(&hold.time)
+      try coder.field(&hold.ageMicroseconds)
+      try coder.field(&hold.limitMicroseconds)
+    }
+    try coder.field(&isCramped)
   }
 }

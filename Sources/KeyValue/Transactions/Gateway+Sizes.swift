@@ -7,11 +7,7 @@ import Tablet
 extension Gateway {
   package func relationSizes() async -> [TableID: UInt64] {
     async let own = ownRelationSizes()
-    let others = await askOthers(.relationSizes) { reader throws(CodingError) in
-      try reader.readArray(minimumSize: 2) { reader throws(CodingError) in
-        (TableID(try reader.readNarrow()), try reader.readVarint())
-      }
-    }
+    let others = await askOthers(.relationSizes) { try [TableID: UInt64](decodingStartOf: $0) }
     return others.joined().reduce(into: await own) { sizes, size in sizes[size.0, default: 0] &+= size.1 }
   }
 
@@ -48,12 +44,5 @@ extension Gateway {
 
   private static var measuredAtOnce: Int { 32 }
 
-  func encodedRelationSizes() async -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeArray(await ownRelationSizes().sorted { $0.key < $1.key }) { writer, size in
-      writer.writeVarint(UInt64(size.key.rawValue))
-      writer.writeVarint(size.value)
-    }
-    return writer.bytes
-  }
+  func encodedRelationSizes() async -> [UInt8] { await ownRelationSizes().encoded() }
 }

@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Schema
 import Tablet

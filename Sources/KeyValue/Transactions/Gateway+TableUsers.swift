@@ -169,9 +169,7 @@ extension Gateway {
   func users(_ request: TableUsersRequest) async -> [TransactionID] {
     ownClaims.beginQuestion()
     defer { ownClaims.endQuestion() }
-    let others = await askOthers(.tableUsers, request.encoded()) { reader throws(CodingError) in
-      try reader.readArray { reader throws(CodingError) in try reader.readTransactionID() }
-    }
+    let others = await askOthers(.tableUsers, request.encoded()) { try [TransactionID](decodingStartOf: $0) }
     let own = ownUsers(request)
     if request.isClaim, claims.needsRelease(of: request.claimant), ownClaims.renew(for: request.claimant) {
       router.loop.spawn { await self.releaseIdleClaims() }
@@ -237,25 +235,16 @@ struct TableUsersRequest: Sendable {
   /// claims the tables of that question.
   var isClaim = false
   var locks: LockQuestion?
-
-  func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeArray(tables) { $0.writeVarint(UInt64($1.rawValue)) }
-    writer.write(claimant)
-    writer.write(isOfWriters)
-    writer.write(isClaim)
-    locks?.write(to: &writer)
-    return writer.bytes
-  }
 }
 
-extension TableUsersRequest {
-  init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    let tables = try reader.readArray { reader throws(CodingError) in try reader.readTableID() }
-    self.init(tables: tables, claimant: try reader.readTransactionID())
-    isOfWriters = try reader.readBool()
-    isClaim = try reader.readBool()
-    if !reader.isAtEnd { locks = try LockQuestion(from: &reader) }
+extension TableUsersRequest: Record {
+  static var blank: Self { Self(tables: [], claimant: TransactionID(start: .zero, client: 0, gateway: NodeID(0))) }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tables)
+    try coder.field(&claimant)
+    try coder.field(&isOfWriters)
+    try coder.field(&isClaim)
+    if coder.hasMore(if: locks != nil) { try coder.present(&locks) }
   }
 }

@@ -140,25 +140,15 @@ struct Heartbeat: Sendable {
       await directory.host(of: tablet).heard(of: transactions, in: tablet)
     }
   }
+}
 
-  func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeArray(tablets) { writer, entry in
-      writer.writeVarint(entry.tablet.rawValue)
-      writer.writeArray(entry.transactions) { $0.write($1) }
-    }
-    return writer.bytes
-  }
+extension Heartbeat: Record {
+  static var blank: Self { Self(tablets: []) }
 
-  init(tablets: [(tablet: TabletID, transactions: [TransactionID])]) { self.tablets = tablets }
-
-  init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    tablets = try reader.readArray(minimumSize: 2) { reader throws(CodingError) in
-      (
-        TabletID(try reader.readVarint()),
-        try reader.readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() }
-      )
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.array(&tablets, blank: (TabletID(0), []), minimumSize: 2) { coder, entry throws(CodingError) in
+      try coder.field(&entry.tablet)
+      try coder.field(&entry.transactions, minimumSize: 17)
     }
   }
 }

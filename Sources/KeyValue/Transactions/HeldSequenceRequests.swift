@@ -7,22 +7,15 @@ package struct HeldValuesRequest: Sendable {
   var counter: SequenceCache.Counter
   var tablet: TabletID
   var count: UInt16
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.write(counter)
-    writer.writeVarint(tablet.rawValue)
-    writer.writeVarint(UInt64(count))
-    return writer.bytes
-  }
 }
 
-extension HeldValuesRequest {
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    counter = try reader.readCounter()
-    tablet = TabletID(try reader.readVarint())
-    count = try reader.readNarrow()
+extension HeldValuesRequest: Record {
+  package static var blank: Self { Self(counter: .blank, tablet: TabletID(0), count: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&counter)
+    try coder.field(&tablet)
+    try coder.field(&count)
   }
 }
 
@@ -32,34 +25,23 @@ package struct LeftValuesRequest: Sendable {
   var last: Int64
   /// Whether the values pass to the node that asks.
   var takes: Bool
+}
 
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.write(counter)
-    writer.writeSigned(last)
-    writer.write(takes)
-    return writer.bytes
+extension LeftValuesRequest: Record {
+  package static var blank: Self { Self(counter: .blank, last: 0, takes: false) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&counter)
+    try coder.field(&last)
+    try coder.field(&takes)
   }
 }
 
-extension LeftValuesRequest {
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    counter = try reader.readCounter()
-    last = try reader.readSigned()
-    takes = try reader.readBool()
-  }
-}
+extension SequenceCache.Counter: Record {
+  static var blank: Self { Self(sequence: TableID(0), storage: StorageID(table: 0, index: 0)) }
 
-extension ByteWriter {
-  fileprivate mutating func write(_ counter: SequenceCache.Counter) {
-    writeVarint(UInt64(counter.sequence.rawValue))
-    write(counter.storage)
-  }
-}
-
-extension ByteReader {
-  fileprivate mutating func readCounter() throws(CodingError) -> SequenceCache.Counter {
-    SequenceCache.Counter(sequence: try readTableID(), storage: try readStorageID())
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&sequence)
+    try coder.field(&storage)
   }
 }

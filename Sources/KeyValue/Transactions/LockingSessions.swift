@@ -45,25 +45,19 @@ struct LockQuestion: Sendable {
       tables.contains($0.table) && $0.mode.crosses(mode)
     }
   }
+}
 
-  func write(to writer: inout ByteWriter) {
-    for list in [tables, held] { writer.writeArray(list) { $0.writeVarint(UInt64($1.rawValue)) } }
-    writer.writeCount(mode.rawValue)
-    writer.writeVarint(UInt64(UInt32(bitPattern: session)))
-    writer.writeCount(origin.rawValue)
+extension LockQuestion: Record {
+  static var blank: Self { Self(tables: [], mode: .accessShare, session: 0) }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tables)
+    try coder.field(&held)
+    try coder.field(&mode)
+    try coder.bitPattern(&session)
+    try coder.field(&origin)
   }
 }
 
-extension LockQuestion {
-  init(from reader: inout ByteReader) throws(CodingError) {
-    tables = try reader.readArray { reader throws(CodingError) in try reader.readTableID() }
-    held = try reader.readArray { reader throws(CodingError) in try reader.readTableID() }
-    guard let mode = TableLock.Mode(rawValue: try reader.readNarrow()) else { throw .malformed(what: "lock mode") }
-    self.mode = mode
-    session = Int32(bitPattern: try reader.readNarrow())
-    guard let origin = SessionLocks.Origin(rawValue: try reader.readNarrow()) else {
-      throw .malformed(what: "origin of locks")
-    }
-    self.origin = origin
-  }
-}
+extension TableLock.Mode: Coded {}
+extension SessionLocks.Origin: Coded {}

@@ -25,9 +25,7 @@ final class NotificationTurns: Sendable {
     deinit { end() }
 
     func awaitEarlier() async {
-      var writer = ByteWriter()
-      writer.writeFixed(time.rawValue)
-      _ = await gateway.askOthers(.notificationTurns, writer.bytes) { _ throws(CodingError) in }
+      _ = await gateway.askOthers(.notificationTurns, time.encoded()) { _ in }
       await gateway.awaitTurns(before: time)
     }
 
@@ -44,8 +42,7 @@ extension Gateway {
 
   func serveNotificationTurns() {
     router.transport.handle(NodeService.notificationTurns.rawValue, on: router.loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      await self.awaitTurns(before: HybridTime(rawValue: try reader.readFixed()))
+      await self.awaitTurns(before: try HybridTime(decodingStartOf: bytes))
       return []
     }
   }

@@ -79,18 +79,12 @@ final class PartService: Sendable {
   }
 
   private static func encoded(_ request: Request) -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: request.part.plan.count + 128)
-    writer.writeVarint(request.tablet.rawValue)
-    writer.writeFixed(request.snapshot.rawValue)
-    request.part.write(to: &writer)
-    return writer.bytes
+    CodedPair(CodedPair(request.tablet, request.snapshot), request.part).encoded()
   }
 
   private static func request(decoding bytes: [UInt8]) throws(CodingError) -> Request {
-    var reader = ByteReader(bytes)
-    let tablet = TabletID(try reader.readVarint())
-    let snapshot = HybridTime(rawValue: try reader.readFixed())
-    return Request(part: try QueryPart(from: &reader), tablet: tablet, snapshot: snapshot)
+    let fields = try CodedPair<CodedPair<TabletID, HybridTime>, QueryPart>(decodingStartOf: bytes)
+    return Request(part: fields.second, tablet: fields.first.first, snapshot: fields.first.second)
   }
 
   private static func answer(decoding bytes: [UInt8], of node: NodeID) throws(CodingError) -> TabletAnswer<PartAnswer?>

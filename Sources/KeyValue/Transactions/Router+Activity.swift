@@ -10,7 +10,7 @@ extension Router {
     var writer = ByteWriter()
     writer.writeVarint(tablet.rawValue)
     let result = await remote(leader, .leaderActivity, writer.bytes, timeout: settings.attemptNanoseconds) {
-      .done(try LeaderActivity(decoding: $0))
+      .done(try LeaderActivity(decodingStartOf: $0))
     }
     guard case .answer(.done(let activity)) = result else { return LeaderActivity() }
     return activity

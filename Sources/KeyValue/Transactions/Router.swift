@@ -395,7 +395,7 @@ package final class Router: Sendable {
   {
     if member == node { return .answer(await tablets.host(of: request.tablet).membership(request)) }
     return await remote(member, .membership, request.encoded(), timeout: timeout) {
-      try TabletAnswer(decoding: $0) { reader throws(CodingError) in try Membership(from: &reader) }
+      try TabletAnswer(decoding: $0)
     }
   }
 

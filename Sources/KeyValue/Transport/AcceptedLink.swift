@@ -96,7 +96,7 @@ final class AcceptedLink: @unchecked Sendable {
   }
 
   private func greeted(_ frame: Frame) {
-    guard frame.kind == .hello, let introduction = try? Introduction(decoding: frame.payload) else {
+    guard frame.kind == .hello, let introduction = try? Introduction(decodingStartOf: frame.payload) else {
       core.report("stranger", "a connection that does not speak this protocol", ["from": "\(stream.remote)"])
       return stream.close(because: "not this protocol")
     }

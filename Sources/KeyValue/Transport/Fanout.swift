@@ -158,20 +158,32 @@ package struct Fanout: Sendable {
 
   private func tell(_ node: NodeID, of gap: MessageGap, in stream: Stream) async -> Bool {
     if gap.isEmpty { return true }
-    var writer = ByteWriter()
-    writer.writeFixed(stream.node.rawValue)
-    writer.write(stream.service)
-    gap.write(to: &writer, now: clock.monotonicNanoseconds())
+    let report = GapReport(node: stream.node, service: stream.service, ages: gap.ages(at: clock.monotonicNanoseconds()))
     let answer = try? await transport.call(
-      Self.service, writer.bytes, to: node, timeoutNanoseconds: Self.waitNanoseconds)
+      Self.service, report.encoded(), to: node, timeoutNanoseconds: Self.waitNanoseconds)
     return answer != nil
   }
 
   func take(report bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    let stream = try Stream(node: NodeID(reader.readFixed(UInt32.self)), service: reader.readByte())
-    let gap = try MessageGap(from: &reader, now: clock.monotonicNanoseconds())
+    let report = try GapReport(decodingStartOf: bytes)
+    let stream = Stream(node: report.node, service: report.service)
+    let gap = MessageGap(report.ages, now: clock.monotonicNanoseconds())
     guard stream.node == transport.identity.node else { return change(stream) { $0.gap.add(gap) } }
     for handler in state.handlers.withLock({ $0[stream.service] }) ?? [] { handler(gap) }
+  }
+}
+
+/// Says which messages of a service a node has missed.
+private struct GapReport: Record {
+  var node = NodeID(0)
+  var service: UInt8 = 0
+  var ages: [MessageGap.Age] = []
+
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&node)
+    try coder.field(&service)
+    try coder.field(&ages, minimumSize: 2)
   }
 }

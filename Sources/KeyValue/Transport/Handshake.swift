@@ -33,49 +33,11 @@ package struct Introduction: Hashable, Sendable {
   package var progress: UInt64
   package var versions = NodeVersions()
 
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 64)
-    writer.writeRaw(Self.magic)
-    writer.writeFixed(oldestVersion)
-    writer.writeFixed(newestVersion)
-    writer.writeFixed(identity.cluster.high)
-    writer.writeFixed(identity.cluster.low)
-    writer.writeFixed(identity.node.rawValue)
-    writer.writeFixed(identity.incarnation)
-    writer.writeFixed(recipient.rawValue)
-    writer.write(address)
-    writer.writeFixed(progress)
-    writer.write(versions)
-    if !versions.build.isEmpty { writer.write(versions.build) }
-    return writer.bytes
-  }
-
   package init(identity: NodeIdentity, recipient: NodeID, address: String = "", progress: UInt64 = 0) {
     self.progress = progress
     self.identity = identity
     self.recipient = recipient
     self.address = address
-  }
-
-  /// Bytes behind the known fields belong to newer versions and are skipped.
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    guard try reader.readRaw(count: Self.magic.count) == Self.magic else { throw .malformed(what: "magic") }
-    let oldest: UInt16 = try reader.readFixed()
-    let newest: UInt16 = try reader.readFixed()
-    let cluster = ClusterID(high: try reader.readFixed(), low: try reader.readFixed())
-    let node = NodeID(try reader.readFixed())
-    let incarnation: UInt64 = try reader.readFixed()
-    identity = NodeIdentity(cluster: cluster, node: node, incarnation: incarnation)
-    recipient = NodeID(try reader.readFixed())
-    address = try reader.readString()
-    progress = try reader.readFixed()
-    // An earlier protocol ends here. Its sender is still told why it is refused.
-    if newest >= 3 { versions = try reader.readNodeVersions() }
-    // The last release names no build.
-    if newest >= 3, !reader.isAtEnd { versions.build = try reader.readString() }
-    oldestVersion = oldest
-    newestVersion = newest
   }
 
   /// Why the sender of this introduction must not be talked to; nil if it may.
@@ -92,5 +54,27 @@ package struct Introduction: Hashable, Sendable {
     if identity.node == own.node { return "both sides say that they are \(own.node)" }
     if identity.node == NodeID(0) { return "a node needs a number greater than 0" }
     return nil
+  }
+}
+
+/// Bytes behind the known fields belong to newer versions, so a node reads only the start.
+extension Introduction: Record {
+  package static var blank: Self { Self(identity: .blank, recipient: NodeID(0)) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var magic = Self.magic
+    try coder.raw(&magic, count: Self.magic.count)
+    try coder.require(magic == Self.magic, "magic")
+    try coder.fixed(&oldestVersion)
+    try coder.fixed(&newestVersion)
+    try coder.field(&identity)
+    try coder.fixed(&recipient)
+    try coder.field(&address)
+    try coder.fixed(&progress)
+    // An earlier protocol ends here. Its sender is still told why it is refused.
+    if coder.isReading, newestVersion < 3 { return }
+    try coder.field(&versions)
+    // The last release names no build.
+    if coder.hasMore(if: !versions.build.isEmpty) { try coder.field(&versions.build) }
   }
 }

@@ -10,6 +10,9 @@ package struct MessageGap: Sendable {
   private static let bytesMax = 256 << 10
   private static let bytesPerTopic = 64
 
+  /// A topic, or nil for any, and the nanoseconds since its last missed message.
+  package typealias Age = CodedPair<[UInt8]?, UInt64>
+
   package init() {}
 
   var isEmpty: Bool { topics.isEmpty && anyTopic == nil }
@@ -38,17 +41,9 @@ package struct MessageGap: Sendable {
   }
 
   /// Clocks differ, so the times travel as ages. A delay on the way makes them later, which is the safe side.
-  package func write(to writer: inout ByteWriter, now: UInt64) {
-    writer.writeArray(entries) { writer, entry in
-      writer.writeOptional(entry.topic) { $0.write($1) }
-      writer.writeVarint(now - min(now, entry.time))
-    }
-  }
+  package func ages(at now: UInt64) -> [Age] { entries.map { Age($0.topic, now - min(now, $0.time)) } }
 
-  package init(from reader: inout ByteReader, now: UInt64) throws(CodingError) {
-    for _ in 0..<(try reader.readCount(minimumSize: 2)) {
-      let topic = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
-      add(topic, at: now - min(now, try reader.readVarint()))
-    }
+  package init(_ ages: [Age], now: UInt64) {
+    for age in ages { add(age.first, at: now - min(now, age.second)) }
   }
 }

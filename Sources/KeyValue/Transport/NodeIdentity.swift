@@ -1,3 +1,4 @@
+import Coding
 import Keys
 
 /// A cluster, named by 128 random bits when it is created. Nodes of different clusters never talk.
@@ -61,4 +62,15 @@ package enum PeerVerdict: Hashable, Sendable {
   case accept
   /// The reason goes to the other side and into the log.
   case refuse(reason: String)
+}
+
+extension NodeIdentity: Record {
+  package static var blank: Self { Self(cluster: ClusterID(high: 0, low: 0), node: NodeID(0), incarnation: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&cluster.high)
+    try coder.fixed(&cluster.low)
+    try coder.fixed(&node)
+    try coder.fixed(&incarnation)
+  }
 }

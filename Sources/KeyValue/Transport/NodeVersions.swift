@@ -41,18 +41,17 @@ package struct NodeVersions: Hashable, Sendable {
   }
 }
 
-extension ByteWriter {
-  mutating func write(_ versions: NodeVersions) {
-    write(versions.release)
-    for version in [versions.known.lowerBound, versions.known.upperBound, versions.current] { writeFixed(version) }
-  }
-}
+extension NodeVersions: Record {
+  package static var blank: Self { Self() }
 
-extension ByteReader {
-  mutating func readNodeVersions() throws(CodingError) -> NodeVersions {
-    let release = try readString()
-    let (oldest, newest): (UInt32, UInt32) = (try readFixed(), try readFixed())
-    guard oldest <= newest else { throw .malformed(what: "cluster versions") }
-    return NodeVersions(release: release, known: oldest...newest, current: try readFixed())
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var oldest = known.lowerBound
+    var newest = known.upperBound
+    try coder.field(&release)
+    try coder.fixed(&oldest)
+    try coder.fixed(&newest)
+    try coder.fixed(&current)
+    try coder.require(oldest <= newest, "cluster versions")
+    known = oldest...newest
   }
 }

@@ -193,7 +193,7 @@ final class PeerLink: @unchecked Sendable {
     case .welcome:
       let introduction: Introduction
       do throws(CodingError) {
-        introduction = try Introduction(decoding: frame.payload)
+        introduction = try Introduction(decodingStartOf: frame.payload)
       } catch {
         return stream.close(because: "a handshake that cannot be read: \(error)")
       }
@@ -210,7 +210,7 @@ final class PeerLink: @unchecked Sendable {
     case .refusal where frame.selector == Introduction.olderCopy:
       stream.close(because: "\(node) refused this node's greeting as outdated")
       // Only from a node of the cluster, and only if it is so.
-      guard let known = try? Introduction(decoding: frame.payload),
+      guard let known = try? Introduction(decodingStartOf: frame.payload),
         core.objection(to: known, stream.proof, expecting: node) == nil,
         known.progress > core.folders.own()
       else { return }

@@ -32,7 +32,7 @@ package struct VersionProbe: Sendable {
         clock: runtime.clock, timeoutNanoseconds: timeoutNanoseconds)
     else { return nil }
     // A node that has heard of this one's progress refuses the greeting, and introduces itself in that refusal.
-    if let other = try? Introduction(decoding: answer.payload) {
+    if let other = try? Introduction(decodingStartOf: answer.payload) {
       return other.objection(from: identity) == nil ? other.versions : nil
     }
     // Releases of format 9 have an earlier protocol, and no cluster version.

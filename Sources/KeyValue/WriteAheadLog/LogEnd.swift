@@ -14,21 +14,24 @@ struct LogEnd: Hashable {
   var closedBefore: UInt64 = 0
 
   func write(in directory: String, _ files: any FileSystem) throws(FileError) {
-    var writer = ByteWriter()
-    writer.writeFixed(segment)
-    writer.writeFixed(closedBefore)
-    writer.writeFixed(CRC32C.of(writer.bytes[...]))
-    try files.replace("\(directory)/\(Self.fileName)", with: writer.bytes)
+    let bytes = encoded()
+    try files.replace("\(directory)/\(Self.fileName)", with: bytes + FullWidth(CRC32C.of(bytes[...])).encoded())
   }
 
   /// - Returns: nil where nothing can be said.
   static func read(in directory: String, _ files: any FileSystem) -> LogEnd? {
     let path = "\(directory)/\(fileName)"
     guard files.exists(path), let bytes = try? files.read(path), bytes.count == 20 else { return nil }
-    var reader = ByteReader(bytes)
-    guard let segment = try? reader.readFixed(UInt64.self), let closedBefore = try? reader.readFixed(UInt64.self),
-      (try? reader.readFixed(UInt32.self)) == CRC32C.of(bytes[..<16])
-    else { return nil }
-    return LogEnd(segment: segment, closedBefore: closedBefore)
+    guard bytes[16...].elementsEqual(FullWidth(CRC32C.of(bytes[..<16])).encoded()) else { return nil }
+    return try? LogEnd(decodingStartOf: bytes)
+  }
+}
+
+extension LogEnd: Record {
+  static var blank: Self { Self(segment: 0) }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&segment)
+    try coder.fixed(&closedBefore)
   }
 }

@@ -25,11 +25,10 @@ struct SegmentHeader: Hashable {
   /// `nil` where the bytes are no intact header of this version.
   init?(decoding bytes: [UInt8]) {
     guard Self.isIntact(bytes), bytes.starts(with: Self.magic) else { return nil }
-    var reader = ByteReader(bytes[Self.magic.count..<Self.byteCount])
-    guard let logID = try? reader.readFixed(UInt64.self), let number = try? reader.readFixed(UInt64.self),
-      let firstSequence = try? reader.readFixed(UInt64.self)
-    else { return nil }
-    self.init(logID: logID, number: number, firstSequence: firstSequence)
+    guard let fields = try? FullWidth<UInt64>.all(in: Array(bytes[Self.magic.count..<Self.byteCount - 4])) else {
+      return nil
+    }
+    self.init(logID: fields[0].value, number: fields[1].value, firstSequence: fields[2].value)
   }
 
   /// Whether this is the intact header of a version that this code does not know. Every version keeps the length and the
@@ -40,8 +39,8 @@ struct SegmentHeader: Hashable {
 
   private static func isIntact(_ bytes: [UInt8]) -> Bool {
     guard bytes.count >= byteCount else { return false }
-    var reader = ByteReader(bytes[(byteCount - 4)..<byteCount])
-    return (try? reader.readFixed(UInt32.self)) == CRC32C.of(bytes[..<(byteCount - 4)])
+    let end = byteCount - 4
+    return bytes[end..<byteCount].elementsEqual(FullWidth(CRC32C.of(bytes[..<end])).encoded())
   }
 
   init(logID: UInt64, number: UInt64, firstSequence: UInt64) {

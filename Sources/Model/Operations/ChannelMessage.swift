@@ -34,7 +34,7 @@ extension ChannelMessage: Record {
     try coder.field(&database)
     try coder.field(&channel)
     try coder.field(&payload)
-    try coder.processID(&processID)
+    try coder.bitPattern(&processID)
   }
 }
 

@@ -75,7 +75,7 @@ package struct SessionList: Record {
   package mutating func code(_ coder: inout Coder) throws(CodingError) {
     try coder.array(&sessions, blank: SessionStatus(processID: 0), minimumSize: 12) {
       coder, session throws(CodingError) in
-      try coder.processID(&session.processID)
+      try coder.bitPattern(&session.processID)
       try coder.field(&session.user)
       try coder.field(&session.database)
       try coder.field(&session.applicationName)
@@ -112,15 +112,6 @@ extension TableLock: Record {
     guard let known = Mode(rawValue: number) else { throw .malformed(what: "lock mode") }
     mode = known
     try coder.field(&isGranted)
-  }
-}
-
-extension Coder {
-  /// As an unsigned number.
-  mutating func processID(_ id: inout Int32) throws(CodingError) {
-    var bits = UInt32(bitPattern: id)
-    try field(&bits)
-    id = Int32(bitPattern: bits)
   }
 }
 

@@ -24,16 +24,6 @@ package struct ActivityCounts: Hashable, Sendable {
     (rest.lockWaits, rest.errors) = (later.lockWaits - earlier.lockWaits, later.errors &- earlier.errors)
     return rest
   }
-
-  package func write(to writer: inout ByteWriter) {
-    for histogram in [statements, commits, lockWaits] { histogram.write(to: &writer) }
-    writer.writeVarint(errors)
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    (statements, commits) = (try Histogram(from: &reader), try Histogram(from: &reader))
-    (lockWaits, errors) = (try Histogram(from: &reader), try reader.readVarint())
-  }
 }
 
 /// What one node did in a span of time.
@@ -62,20 +52,31 @@ package struct ActivityStep: Hashable, Sendable {
     (residentBytes, diskFreeBytes) = (max(residentBytes, later.residentBytes), later.diskFreeBytes)
     waitingCount = max(waitingCount, later.waitingCount)
   }
+}
 
-  package func write(to writer: inout ByteWriter) {
-    writer.writeFixed(node.rawValue)
-    for number in [time, nanoseconds, processorNanoseconds, residentBytes, waitingCount] { writer.writeVarint(number) }
-    writer.writeOptional(diskFreeBytes) { $0.writeVarint($1) }
-    counts.write(to: &writer)
-    syncs.write(to: &writer)
+extension ActivityCounts: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&statements)
+    try coder.field(&commits)
+    try coder.field(&lockWaits)
+    try coder.field(&errors)
   }
+}
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    (node, time, nanoseconds) = (NodeID(try reader.readFixed()), try reader.readVarint(), try reader.readVarint())
-    (processorNanoseconds, residentBytes) = (try reader.readVarint(), try reader.readVarint())
-    waitingCount = try reader.readVarint()
-    diskFreeBytes = try reader.readOptional { reader throws(CodingError) in try reader.readVarint() }
-    (counts, syncs) = (try ActivityCounts(from: &reader), try Histogram(from: &reader))
+extension ActivityStep: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&node)
+    try coder.field(&time)
+    try coder.field(&nanoseconds)
+    try coder.field(&processorNanoseconds)
+    try coder.field(&residentBytes)
+    try coder.field(&waitingCount)
+    try coder.field(&diskFreeBytes)
+    try coder.field(&counts)
+    try coder.field(&syncs)
   }
 }

@@ -57,44 +57,11 @@ package struct NodeReport: Hashable, Sendable {
   package var backups: [BackupWork] = []
 
   package init(node: NodeID) { self.node = node }
-
-  package func write(to writer: inout ByteWriter) {
-    writer.writeFixed(node.rawValue)
-    writer.write(release)
-    for number in [start, coreCount, connectionCount, residentBytes, memoryBytes, storeBytes, stallNanoseconds] {
-      writer.writeVarint(number)
-    }
-    for bytes in [diskFreeBytes, diskBytes] { writer.writeOptional(bytes) { $0.writeVarint($1) } }
-    lastMinute.write(to: &writer)
-    writer.writeArray(links) { writer, link in
-      writer.writeFixed(link.peer.rawValue)
-      writer.write(link.isConnected)
-      writer.writeOptional(link.roundTripNanoseconds) { $0.writeVarint($1) }
-      writer.writeOptional(link.clockOffsetMicroseconds) { $0.writeSigned($1) }
-    }
-    writer.writeArray(backups) { $1.write(to: &$0) }
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    (node, release) = (NodeID(try reader.readFixed()), try reader.readString())
-    (start, coreCount, connectionCount) = (try reader.readVarint(), try reader.readVarint(), try reader.readVarint())
-    (residentBytes, memoryBytes) = (try reader.readVarint(), try reader.readVarint())
-    (storeBytes, stallNanoseconds) = (try reader.readVarint(), try reader.readVarint())
-    (diskFreeBytes, diskBytes) = (try reader.readOptionalVarint(), try reader.readOptionalVarint())
-    lastMinute = try ActivityStep(from: &reader)
-    links = try reader.readArray(minimumSize: 7) { reader throws(CodingError) in
-      Link(
-        peer: NodeID(try reader.readFixed()), isConnected: try reader.readBool(),
-        roundTripNanoseconds: try reader.readOptionalVarint(),
-        clockOffsetMicroseconds: try reader.readOptional { reader throws(CodingError) in try reader.readSigned() })
-    }
-    backups = try reader.readArray(minimumSize: 5) { reader throws(CodingError) in try BackupWork(from: &reader) }
-  }
 }
 
 /// A job that a node coordinates.
 package struct BackupWork: Hashable, Sendable {
-  package enum Kind: String, Sendable { case backup, restore, branch }
+  package enum Kind: String, Coded, Sendable { case backup, restore, branch }
 
   package var kind: Kind
   package var phase: String
@@ -105,20 +72,6 @@ package struct BackupWork: Hashable, Sendable {
 
   package init(kind: Kind, phase: String, start: UInt64, doneBytes: Int, totalBytes: Int?) {
     (self.kind, self.phase, self.start, self.doneBytes, self.totalBytes) = (kind, phase, start, doneBytes, totalBytes)
-  }
-
-  fileprivate func write(to writer: inout ByteWriter) {
-    for text in [kind.rawValue, phase] { writer.write(text) }
-    writer.writeVarint(start)
-    writer.writeCount(doneBytes)
-    writer.writeOptional(totalBytes) { $0.writeCount($1) }
-  }
-
-  fileprivate init(from reader: inout ByteReader) throws(CodingError) {
-    guard let kind = Kind(rawValue: try reader.readString()) else { throw .malformed(what: "kind of job") }
-    self.init(
-      kind: kind, phase: try reader.readString(), start: try reader.readVarint(), doneBytes: try reader.readNarrow(),
-      totalBytes: try reader.readOptionalVarint().map { Int(clamping: $0) })
   }
 }
 
@@ -133,24 +86,6 @@ package struct NodeEvent: Hashable, Sendable {
 
   package init(node: NodeID, time: UInt64, level: String, message: String, fields: [String: String]) {
     (self.node, self.time, self.level, self.message, self.fields) = (node, time, level, message, fields)
-  }
-
-  package func write(to writer: inout ByteWriter) {
-    writer.writeFixed(node.rawValue)
-    writer.writeVarint(time)
-    for text in [level, message] { writer.write(text) }
-    writer.writeArray(fields.sorted { $0.key < $1.key }) { writer, field in
-      for text in [field.key, field.value] { writer.write(text) }
-    }
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    (node, time) = (NodeID(try reader.readFixed()), try reader.readVarint())
-    (level, message) = (try reader.readString(), try reader.readString())
-    let pairs = try reader.readArray(minimumSize: 2) { reader throws(CodingError) in
-      (try reader.readString(), try reader.readString())
-    }
-    fields = Dictionary(pairs) { first, _ in first }
   }
 }
 
@@ -167,18 +102,71 @@ package struct RelationLoad: Hashable, Sendable {
     sum.rowsWrittenPerSecond += other.rowsWrittenPerSecond
     return sum
   }
+}
 
-  package func write(to writer: inout ByteWriter) {
-    for rate in [scansPerSecond, rowsWrittenPerSecond] { writer.write(rate) }
-  }
+extension NodeReport: Record {
+  package static var blank: Self { Self(node: NodeID(0)) }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    (scansPerSecond, rowsWrittenPerSecond) = (try reader.readDouble(), try reader.readDouble())
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&node)
+    try coder.field(&release)
+    try coder.field(&start)
+    try coder.field(&coreCount)
+    try coder.field(&connectionCount)
+    try coder.field(&residentBytes)
+    try coder.field(&memoryBytes)
+    try coder.field(&storeBytes)
+    try coder.field(&stallNanoseconds)
+    try coder.field(&diskFreeBytes)
+    try coder.field(&diskBytes)
+    try coder.field(&lastMinute)
+    try coder.field(&links, minimumSize: 7)
+    try coder.field(&backups, minimumSize: 5)
   }
 }
 
-extension ByteReader {
-  fileprivate mutating func readOptionalVarint() throws(CodingError) -> UInt64? {
-    try readOptional { reader throws(CodingError) in try reader.readVarint() }
+extension NodeReport.Link: Record {
+  package static var blank: Self {
+    Self(peer: NodeID(0), isConnected: false, roundTripNanoseconds: nil, clockOffsetMicroseconds: nil)
+  }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&peer)
+    try coder.field(&isConnected)
+    try coder.field(&roundTripNanoseconds)
+    try coder.field(&clockOffsetMicroseconds)
+  }
+}
+
+extension BackupWork: Record {
+  package static var blank: Self { Self(kind: .backup, phase: "", start: 0, doneBytes: 0, totalBytes: nil) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&kind)
+    try coder.field(&phase)
+    try coder.field(&start)
+    try coder.field(&doneBytes)
+    try coder.optional(&totalBytes, blank: 0) { coder, total throws(CodingError) in try coder.clamped(&total) }
+  }
+}
+
+extension NodeEvent: Record {
+  package static var blank: Self { Self(node: NodeID(0), time: 0, level: "", message: "", fields: [:]) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&node)
+    try coder.field(&time)
+    try coder.field(&level)
+    try coder.field(&message)
+    try coder.field(&fields)
+  }
+}
+
+extension RelationLoad: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&scansPerSecond)
+    try coder.field(&rowsWrittenPerSecond)
   }
 }

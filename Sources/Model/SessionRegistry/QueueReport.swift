@@ -19,21 +19,18 @@ package struct QueueReport: Hashable, Sendable {
     self.source = source
     self.database = database
   }
+}
 
-  package func write(to writer: inout ByteWriter) {
-    writer.writeFixed(node.rawValue)
-    for text in [source, database] { writer.write(text) }
-    for count in [waiting, waitingForThread, refused] { writer.writeCount(count) }
-    writer.writeVarint(waitedNanoseconds)
-  }
+extension QueueReport: Record {
+  package static var blank: Self { Self(node: NodeID(0), source: "", database: "") }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    node = NodeID(try reader.readFixed())
-    source = try reader.readString()
-    database = try reader.readString()
-    waiting = try reader.readNarrow()
-    waitingForThread = try reader.readNarrow()
-    refused = try reader.readNarrow()
-    waitedNanoseconds = try reader.readVarint()
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&node)
+    try coder.field(&source)
+    try coder.field(&database)
+    try coder.field(&waiting)
+    try coder.field(&waitingForThread)
+    try coder.field(&refused)
+    try coder.field(&waitedNanoseconds)
   }
 }

@@ -33,40 +33,33 @@ package struct ScheduleReport: Sendable {
   package static let alarmingFailures = 3
 
   package var keepsFailing: Bool { failures >= Self.alarmingFailures && state != "paused" && state != "off" }
+}
 
-  /// `last` and `backlogRows` follow the whole list.
-  package static func write(_ reports: [ScheduleReport], to writer: inout ByteWriter) {
-    writer.writeArray(reports) { $1.write(to: &$0) }
-    for report in reports {
-      for number in [report.last, report.backlogRows] { writer.writeOptional(number) { $0.writeCount($1) } }
+/// The reports of one node. `last` and `backlogRows` follow the whole list.
+package struct ScheduleReports: Record, Sendable {
+  package var all: [ScheduleReport]
+
+  package init(_ all: [ScheduleReport]) { self.all = all }
+
+  package static var blank: Self { Self([]) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    let blank = ScheduleReport(node: NodeID(0), kind: "", database: "", name: "")
+    try coder.array(&all, blank: blank) { coder, report throws(CodingError) in
+      try coder.fixed(&report.node)
+      try coder.field(&report.kind)
+      try coder.field(&report.database)
+      try coder.field(&report.name)
+      try coder.field(&report.schedule)
+      try coder.field(&report.state)
+      try coder.field(&report.error)
+      try coder.field(&report.next)
+      try coder.field(&report.deletedRows)
+      try coder.field(&report.failures)
     }
-  }
-
-  package static func readAll(from reader: inout ByteReader) throws(CodingError) -> [ScheduleReport] {
-    var reports = try reader.readArray { reader throws(CodingError) in try ScheduleReport(from: &reader) }
-    for place in reports.indices {
-      reports[place].last = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
-      reports[place].backlogRows = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
+    for place in all.indices {
+      try coder.field(&all[place].last)
+      try coder.field(&all[place].backlogRows)
     }
-    return reports
-  }
-
-  private func write(to writer: inout ByteWriter) {
-    writer.writeFixed(node.rawValue)
-    for text in [kind, database, name, schedule, state, error] { writer.write(text) }
-    for number in [next, deletedRows] { writer.writeOptional(number) { $0.writeCount($1) } }
-    writer.writeCount(failures)
-  }
-
-  private init(from reader: inout ByteReader) throws(CodingError) {
-    self.init(
-      node: NodeID(try reader.readFixed()), kind: try reader.readString(), database: try reader.readString(),
-      name: try reader.readString())
-    schedule = try reader.readString()
-    state = try reader.readString()
-    error = try reader.readString()
-    next = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
-    deletedRows = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
-    failures = try reader.readNarrow()
   }
 }

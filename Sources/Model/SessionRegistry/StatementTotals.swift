@@ -25,8 +25,8 @@ package struct StatementTotals: Hashable, Sendable {
     }
   }
 
-  package let key: Key
-  package let text: String
+  package private(set) var key: Key
+  package private(set) var text: String
   package private(set) var calls: UInt64 = 0
   package private(set) var rows: UInt64 = 0
   /// Times are milliseconds.
@@ -68,22 +68,6 @@ package struct StatementTotals: Hashable, Sendable {
     }
     return byKey.values.sorted { ($1.total, $0.key.id) < ($0.total, $1.key.id) }
   }
-
-  package func write(to writer: inout ByteWriter) {
-    writer.writeSigned(key.id)
-    writer.writeVarint(UInt64(key.role.rawValue))
-    for text in [key.database, text] { writer.write(text) }
-    for count in [calls, rows] { writer.writeVarint(count) }
-    for time in [total, minimum, maximum, sumOfSquares] { writer.write(time) }
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    key = Key(id: try reader.readSigned(), role: RoleID(try reader.readNarrow()), database: try reader.readString())
-    text = try reader.readString()
-    (calls, rows) = (try reader.readVarint(), try reader.readVarint())
-    (total, minimum) = (try reader.readDouble(), try reader.readDouble())
-    (maximum, sumOfSquares) = (try reader.readDouble(), try reader.readDouble())
-  }
 }
 
 /// The round trips of some calls of a statement.
@@ -100,12 +84,6 @@ package struct RoundTripSample: Hashable, Sendable {
     self.count &+= count
     self.calls &+= calls
   }
-
-  package func write(to writer: inout ByteWriter) { for number in [calls, count] { writer.writeVarint(number) } }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    (calls, count) = (try reader.readVarint(), try reader.readVarint())
-  }
 }
 
 /// The rows that `pg_stat_statements_reset` discards. Nil matches all.
@@ -119,16 +97,40 @@ package struct StatementFilter: Hashable, Sendable {
   func matches(_ key: StatementTotals.Key) -> Bool {
     key == StatementTotals.Key(id: id ?? key.id, role: role ?? key.role, database: database ?? key.database)
   }
+}
 
-  package func write(to writer: inout ByteWriter) {
-    writer.writeOptional(id) { $0.writeSigned($1) }
-    writer.writeOptional(role) { $0.writeVarint(UInt64($1.rawValue)) }
-    writer.writeOptional(database) { $0.write($1) }
+extension StatementTotals: Record {
+  package static var blank: Self { Self(key: Key(id: 0, role: RoleID(0), database: ""), text: "") }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&key.id)
+    try coder.field(&key.role)
+    try coder.field(&key.database)
+    try coder.field(&text)
+    try coder.field(&calls)
+    try coder.field(&rows)
+    try coder.field(&total)
+    try coder.field(&minimum)
+    try coder.field(&maximum)
+    try coder.field(&sumOfSquares)
   }
+}
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    id = try reader.readOptional { reader throws(CodingError) in try reader.readSigned() }
-    role = try reader.readOptional { reader throws(CodingError) in RoleID(try reader.readNarrow()) }
-    database = try reader.readOptional { reader throws(CodingError) in try reader.readString() }
+extension RoundTripSample: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&calls)
+    try coder.field(&count)
+  }
+}
+
+extension StatementFilter: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&id)
+    try coder.field(&role)
+    try coder.field(&database)
   }
 }

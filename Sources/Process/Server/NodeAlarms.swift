@@ -36,24 +36,13 @@ struct NodeAlarms: Sendable {
     self.node = node
     self.security = security
     node.transport.handle(NodeService.alarms.rawValue, on: node.runtime.loops[0]) { [self] _, _, _ in
-      let report = await own()
-      var writer = ByteWriter()
-      writer.writeFixed(report.node.rawValue)
-      writer.writeArray(report.alarms) { $0.write($1) }
-      writer.writeVarint(report.damagedStores)
-      writer.writeVarint(report.rebuiltReplicas)
-      return writer.bytes
+      await own().encoded()
     }
   }
 
   /// Of this node, and of the live ones that answer.
   func ofCluster() async -> [Report] {
-    let others = await node.gateway.askOthers(.alarms) { reader throws(CodingError) in
-      Report(
-        node: NodeID(try reader.readFixed()),
-        alarms: try reader.readArray { reader throws(CodingError) in try reader.readString() },
-        damagedStores: try reader.readVarint(), rebuiltReplicas: try reader.readVarint())
-    }
+    let others = await node.gateway.askOthers(.alarms) { try Report(decodingStartOf: $0) }
     return await [own()] + others
   }
 
@@ -110,4 +99,15 @@ struct NodeAlarms: Sendable {
   }
 
   var stall: String { "a sync of the log has not returned for \(node.log.stallNanoseconds / 1_000_000_000) s" }
+}
+
+extension NodeAlarms.Report: Record {
+  static var blank: Self { Self(node: NodeID(0), alarms: [], damagedStores: 0, rebuiltReplicas: 0) }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&node)
+    try coder.field(&alarms)
+    try coder.field(&damagedStores)
+    try coder.field(&rebuiltReplicas)
+  }
 }

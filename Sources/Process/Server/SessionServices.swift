@@ -15,19 +15,14 @@ enum SessionServices {
   static func serve(_ registry: SessionRegistry, of sql: PostgresServer, api: APIServer?, on node: NodeCore) {
     let loop = node.runtime.loops[0]
     node.transport.handle(NodeService.sessions.rawValue, on: loop) { _, _, _ in
-      var writer = ByteWriter()
-      writer.write(registry.statuses)
-      return writer.bytes
+      SessionList(registry.statuses).encoded()
     }
     node.transport.handle(NodeService.signalSession.rawValue, on: loop) { _, bytes, _ in
-      let request = try SignalRequest(decoding: bytes)
+      let request = try SignalRequest(decodingStartOf: bytes)
       return [registry.signal(request.signal, to: request.processID) ? 1 : 0]
     }
     node.transport.handle(NodeService.channelMessages.rawValue, on: loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      let messages = try reader.readArray(minimumSize: 4) { reader throws(CodingError) in
-        try ChannelMessage(from: &reader)
-      }
+      let messages = try [ChannelMessage](decodingStartOf: bytes, minimumSize: 4)
       registry.deliver(messages)
       api?.hear(messages)
       return []
@@ -35,7 +30,7 @@ enum SessionServices {
     node.gateway.onMissedMessages { registry.endListeners(of: $0) }
     node.transport.handle(NodeService.cancelRequest.rawValue, on: loop) { _, bytes, _ in
       // The secret is compared here, and nobody is told how that went.
-      sql.cancel(try CancelKey(decoding: bytes))
+      sql.cancel(try CancelKey(decodingStartOf: bytes))
       return []
     }
   }
@@ -46,22 +41,16 @@ enum SessionServices {
     guard owner != node.configuration.node, node.catalog.current.nodes[owner] != nil else { return }
     node.runtime.loops[0].spawn {
       _ = try? await node.transport.call(
-        NodeService.cancelRequest.rawValue, key.encoded, to: owner, timeoutNanoseconds: 1_000_000_000)
+        NodeService.cancelRequest.rawValue, key.encoded(), to: owner, timeoutNanoseconds: 1_000_000_000)
     }
   }
 }
 
-extension CancelKey {
-  fileprivate var encoded: [UInt8] {
-    var writer = ByteWriter()
-    writer.writeFixed(UInt32(bitPattern: processID))
-    writer.writeFixed(secret)
-    return writer.bytes
-  }
+extension CancelKey: Record {
+  package static var blank: Self { Self(processID: 0, secret: 0) }
 
-  fileprivate init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    let processID = Int32(bitPattern: try reader.readFixed(UInt32.self))
-    self.init(processID: processID, secret: try reader.readFixed())
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&processID)
+    try coder.fixed(&secret)
   }
 }

@@ -18,40 +18,31 @@ struct StatementServices: StatementPeers {
     // Thousands of rows are sorted and encoded: not on a loop that serves clients.
     let loop = node.runtime.queries.first ?? node.runtime.loops[0]
     node.transport.handle(NodeService.statements.rawValue, on: node.runtime.loops[0]) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      let limit = Int(clamping: try reader.readVarint())
-      return try await loop.compute {
-        var writer = ByteWriter()
-        let totals = statistics.ownTotals(limit: limit)
-        writer.writeArray(totals) { $1.write(to: &$0) }
-        for row in totals { row.roundTrips.write(to: &writer) }
-        return writer.bytes
-      }
+      let limit = Int(clamping: try UInt64(decodingStartOf: bytes))
+      return try await loop.compute { TotalsOfNode(all: statistics.ownTotals(limit: limit)).encoded() }
     }
     node.transport.handle(NodeService.resetStatements.rawValue, on: node.runtime.loops[0]) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      statistics.resetOwn(try StatementFilter(from: &reader))
+      statistics.resetOwn(try StatementFilter(decodingStartOf: bytes))
       return []
     }
   }
 
   func totals(limit: Int) async -> [StatementTotals] {
-    var writer = ByteWriter()
-    writer.writeCount(limit)
-    let answers = await gateway.askOthers(.statements, writer.bytes) {
-      reader throws(CodingError) -> [StatementTotals] in
-      var totals = try reader.readArray(minimumSize: 38) { reader throws(CodingError) in
-        try StatementTotals(from: &reader)
-      }
-      for row in totals.indices { totals[row].roundTrips = try RoundTripSample(from: &reader) }
-      return totals
-    }
-    return Array(answers.joined())
+    await gateway.askOthers(.statements, limit.encoded()) { try TotalsOfNode(decodingStartOf: $0) }.flatMap(\.all)
   }
 
   func reset(_ filter: StatementFilter) async {
-    var writer = ByteWriter()
-    filter.write(to: &writer)
-    _ = await gateway.askOthers(.resetStatements, writer.bytes) { _ throws(CodingError) in }
+    _ = await gateway.askOthers(.resetStatements, filter.encoded()) { _ in }
+  }
+}
+
+private struct TotalsOfNode: Record {
+  var all: [StatementTotals] = []
+
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&all, minimumSize: 38)
+    for row in all.indices { try coder.field(&all[row].roundTrips) }
   }
 }

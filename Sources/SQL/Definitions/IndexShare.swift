@@ -21,10 +21,10 @@ package struct IndexShare: Sendable {
   }
 
   /// Nil for the cluster's own.
-  let database: DatabaseName?
-  let table: TableID
-  let relation: TableID
-  let ranges: [KeyRange]
+  var database: DatabaseName?
+  var table: TableID
+  var relation: TableID
+  var ranges: [KeyRange]
 
   package init(database: DatabaseName?, table: TableID, relation: TableID, ranges: [KeyRange]) {
     self.database = database
@@ -40,13 +40,9 @@ package struct IndexShare: Sendable {
     resources: @escaping @Sendable () -> (limits: ExecutionLimits, queryLoop: any Loop)
   ) {
     (cluster as? any IngestingPlane)?.acceptIndexShares { bytes in
-      var reader = ByteReader(bytes)
       let (limits, queryLoop) = resources()
-      let outcome = try await IndexShare(from: &reader).fill(
-        on: cluster, loop: loop, queryLoop: queryLoop, limits: limits)
-      var writer = ByteWriter()
-      outcome.write(to: &writer)
-      return writer.bytes
+      let share = try IndexShare(decodingStartOf: bytes)
+      return await share.fill(on: cluster, loop: loop, queryLoop: queryLoop, limits: limits).encoded()
     }
   }
 
@@ -81,39 +77,33 @@ package struct IndexShare: Sendable {
   }
 }
 
-extension IndexShare {
-  package func write(to writer: inout ByteWriter) {
-    writer.writeOptional(database) { $0.write($1.name) }
-    writer.writeVarint(UInt64(table.rawValue))
-    writer.writeVarint(UInt64(relation.rawValue))
-    writer.writeArray(ranges) { $0.write($1) }
-  }
+extension IndexShare: Record {
+  package static var blank: Self { Self(database: nil, table: TableID(0), relation: TableID(0), ranges: []) }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    self.init(
-      database: try reader.readOptional { reader throws(CodingError) in DatabaseName(name: try reader.readString()) },
-      table: try reader.readTableID(), relation: try reader.readTableID(),
-      ranges: try reader.readArray { reader throws(CodingError) in try reader.readKeyRange() })
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var name = database?.name
+    try coder.field(&name)
+    try coder.field(&table)
+    try coder.field(&relation)
+    try coder.field(&ranges)
+    database = name.map { DatabaseName(name: $0) }
   }
 }
 
-extension IndexShare.Outcome {
-  package func write(to writer: inout ByteWriter) {
-    switch isFilled {
-    case .success(let isFilled):
-      writer.write(true)
-      writer.write(isFilled)
-    case .failure(let error):
-      writer.write(false)
-      writer.write(error)
-    }
-    writer.writeCount(rowsRead)
-    writer.writeCount(rowsWritten)
-  }
+extension IndexShare.Outcome: Record {
+  package static var blank: Self { Self(isFilled: .success(false)) }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    self.init(isFilled: try reader.readBool() ? .success(try reader.readBool()) : .failure(try reader.readSQLError()))
-    rowsRead = try reader.readNarrow()
-    rowsWritten = try reader.readNarrow()
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var filled = try? isFilled.get()
+    try coder.field(&filled)
+    if let filled {
+      isFilled = .success(filled)
+    } else {
+      var error: SQLError? = if case .failure(let error) = isFilled { error } else { nil }
+      try coder.present(&error)
+      if let error { isFilled = .failure(error) }
+    }
+    try coder.field(&rowsRead)
+    try coder.field(&rowsWritten)
   }
 }

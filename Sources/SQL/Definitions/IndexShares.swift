@@ -48,11 +48,10 @@ struct IndexShares: Sendable {
   private func fill(_ ranges: [KeyRange], at node: NodeID, through plane: any IngestingPlane) async -> Result<
     Bool, SQLError
   > {
-    var writer = ByteWriter()
     let database = (changes.dataPlane as? DatabasePlane)?.database
-    IndexShare(database: database, table: table, relation: relation, ranges: ranges).write(to: &writer)
-    var reader = ByteReader(await plane.fill(indexShare: writer.bytes, at: node, deadline: changes.deadline) ?? [])
-    guard let outcome = try? IndexShare.Outcome(from: &reader) else { return await fillHere(ranges) }
+    let share = IndexShare(database: database, table: table, relation: relation, ranges: ranges)
+    let answer = await plane.fill(indexShare: share.encoded(), at: node, deadline: changes.deadline)
+    guard let outcome = try? IndexShare.Outcome(decodingStartOf: answer ?? []) else { return await fillHere(ranges) }
     if case .failure(let error) = outcome.isFilled, !error.blamesRows { return await fillHere(ranges) }
     changes.activity.read(outcome.rowsRead)
     changes.activity.wrote(outcome.rowsWritten)

@@ -132,8 +132,7 @@ private func keepingRule(_ arguments: [Datum], _ context: EvaluationContext) thr
   if case .bool(true) = try arguments.argument(4) {
     values = if case .array(let array) = value { array.elements } else { [] }
   }
-  guard case .bytes(let coded) = try arguments.argument(3), case var reader = ByteReader(coded),
-    let isBroken = try? reader.readExpression()
+  guard case .bytes(let coded) = try arguments.argument(3), let isBroken = try? Expression(decodingStartOf: coded)
   else { throw SQLError(.invalidParameterValue, "the rule of a domain cannot be read") }
   for value in values {
     if case .bool(true) = try isBroken.evaluate(row: [value], context) { throw try violation(arguments, from: 1) }

@@ -13,28 +13,22 @@ package struct Draw: Hashable, Sendable {
 
   package var source: Source
   package var value: Int64
-
-  package func write(to writer: inout ByteWriter) {
-    switch source {
-    case .random: writer.writeVarint(0)
-    case .clock: writer.writeVarint(1)
-    case .sequence(let id):
-      writer.writeVarint(2)
-      writer.writeVarint(UInt64(id.rawValue))
-    }
-    writer.writeSigned(value)
-  }
 }
 
-extension Draw {
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    switch try reader.readVarint() {
-    case 0: source = .random
-    case 1: source = .clock
-    case 2: source = .sequence(TableID(try reader.readNarrow()))
-    default: throw .malformed(what: "source of a value")
-    }
-    value = try reader.readSigned()
+extension Draw: Record {
+  package static var blank: Self { Self(source: .random, value: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var (tag, sequence): (UInt64, TableID) =
+      switch source {
+      case .random: (0, TableID(0))
+      case .clock: (1, TableID(0))
+      case .sequence(let id): (2, id)
+      }
+    try coder.varint(&tag, in: 0...2)
+    if tag == 2 { try coder.field(&sequence) }
+    try coder.field(&value)
+    source = tag == 0 ? .random : tag == 1 ? .clock : .sequence(sequence)
   }
 }
 

@@ -16,6 +16,6 @@ struct CheckpointOfferTests {
       writer.writeCount(10)
     }
     writer.write(false)
-    #expect(((try? CheckpointOffer(decoding: writer.bytes)) != nil) == (name == "000007.sst"))
+    #expect(((try? CheckpointOffer(decodingStartOf: writer.bytes)) != nil) == (name == "000007.sst"))
   }
 }

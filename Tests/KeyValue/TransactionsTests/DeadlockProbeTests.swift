@@ -71,12 +71,12 @@ struct DeadlockProbeTests {
   func coding() throws {
     let probe = DeadlockProbe(path: [Self.id(5), Self.id(6)], target: Self.id(7))
     let bytes = probe.encoded()
-    #expect(try DeadlockProbe(decoding: bytes) == probe)
+    #expect(try DeadlockProbe(decodingStartOf: bytes) == probe)
     for length in bytes.indices {
-      #expect(throws: CodingError.self) { _ = try DeadlockProbe(decoding: Array(bytes[..<length])) }
+      #expect(throws: CodingError.self) { _ = try DeadlockProbe(decodingStartOf: Array(bytes[..<length])) }
     }
     let long = DeadlockProbe(path: (0...UInt64(DeadlockProbe.lengthMax)).map(Self.id), target: Self.id(7))
-    #expect(throws: CodingError.self) { _ = try DeadlockProbe(decoding: long.encoded()) }
+    #expect(throws: CodingError.self) { _ = try DeadlockProbe(decodingStartOf: long.encoded()) }
     #expect(DeadlockProbe(path: [], target: Self.id(1)).step(blockers: [Self.id(1)]).isEmpty)
   }
 }

@@ -51,9 +51,9 @@ struct FanoutTests {
     var gap = MessageGap()
     for number in 0..<10_000 { gap.add(Array("\(number)".utf8), at: 7) }
     var writer = ByteWriter()
-    gap.write(to: &writer, now: 10)
+    writer.write(gap.ages(at: 10))
     var reader = ByteReader(writer.bytes)
-    let read = try MessageGap(from: &reader, now: 110)
+    let read = try MessageGap(reader.read(), now: 110)
     #expect(read.topics.count < 10_000 && read.affects([], since: 107) && !read.affects([], since: 108))
   }
 }

@@ -56,10 +56,10 @@ struct HandshakeTests {
     let own = NodeIdentity(cluster: clusterID, node: NodeID(4), incarnation: 1)
     var introduction = Introduction(identity: identity, recipient: NodeID(4))
     let bytes = introduction.encoded()
-    #expect(try Introduction(decoding: bytes) == introduction)
-    #expect(try Introduction(decoding: bytes + [1, 2, 3]) == introduction)
+    #expect(try Introduction(decodingStartOf: bytes) == introduction)
+    #expect(try Introduction(decodingStartOf: bytes + [1, 2, 3]) == introduction)
     for count in 0..<bytes.count {
-      #expect(throws: CodingError.self) { try Introduction(decoding: Array(bytes.prefix(count))) }
+      #expect(throws: CodingError.self) { try Introduction(decodingStartOf: Array(bytes.prefix(count))) }
     }
     #expect(introduction.objection(from: own) == nil)
     introduction.oldestVersion = 90

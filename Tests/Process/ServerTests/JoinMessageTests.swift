@@ -7,14 +7,14 @@ struct JoinMessageTests {
   func coding() throws {
     var request = JoinRequest(address: "db4:7433", wantedNumber: 4)
     (request.token, request.publicKey, request.hosts) = ([1, 2], [3], ["db4", "10.0.0.4"])
-    let bytes = request.encoded
-    #expect(try JoinRequest(decoding: bytes) == request)
+    let bytes = request.encoded()
+    #expect(try JoinRequest(decodingStartOf: bytes) == request)
     for place in bytes.indices {
-      #expect((try? JoinRequest(decoding: Array(bytes[..<place]))) == nil)
+      #expect((try? JoinRequest(decodingStartOf: Array(bytes[..<place]))) == nil)
       for value: UInt8 in [0x7f, 0x80, 0xff] {
         var changed = bytes
         changed[place] = value
-        #expect((try? JoinRequest(decoding: changed)) != request)
+        #expect((try? JoinRequest(decodingStartOf: changed)) != request)
       }
     }
     let admitted = JoinAnswer.admitted(node: 4, cluster: "c", members: "1=a:1", certificate: [1], authorities: [2])

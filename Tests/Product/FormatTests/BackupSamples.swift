@@ -32,7 +32,7 @@ extension Sample {
       }
     }
     return [
-      Sample("manifest", bytes: manifest.encoded()) { try Manifest(decoding: $0).encoded() },
+      Sample("manifest", bytes: manifest.encoded()) { try Manifest(decodingStartOf: $0).encoded() },
       Sample("versions", bytes: run.bytes) { bytes in
         var (entries, copy) = (VersionRun.Entries(of: bytes), VersionRun())
         while try entries.next() { copy.append(entries.key, time: entries.time, row: entries.row) }

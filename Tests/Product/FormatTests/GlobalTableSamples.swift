@@ -19,7 +19,7 @@ extension Sample {
         "node with an epoch of read leases", node, write: { $0.write($1) }, read: { try $0.read(NodeDescriptor.self) }),
       try Sample("table with proxy locks", table, write: { $0.write($1) }, read: { try $0.read(TableDescriptor.self) }),
       Sample("holders of read leases", bytes: LeaseRoll(epochs: [NodeID(1): 0, NodeID(4): 3]).encoded()) {
-        try LeaseRoll(decoding: $0).encoded()
+        try LeaseRoll(decodingStartOf: $0).encoded()
       },
     ]
   }
@@ -44,7 +44,7 @@ extension Sample {
         try CatalogChangeRequest(decoding: $0).encoded()
       },
       Sample("wait for a catalog alone", bytes: AwaitCatalogRequest(version: 300, awaitsWriters: false).encoded()) {
-        try AwaitCatalogRequest(decoding: $0).encoded()
+        try AwaitCatalogRequest(decodingStartOf: $0).encoded()
       },
       try Sample("notice of writes", notice, write: { $1.write(to: &$0) }, read: { try WriteNotice(from: &$0) }),
       try Sample(

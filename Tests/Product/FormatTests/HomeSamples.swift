@@ -50,10 +50,12 @@ extension Sample {
           $1.write(to: &$0)
         }
       },
-      Sample("values for a home", bytes: [11, 9, 2, 1, 26, 9]) { try ValuesRequest(decoding: $0).encoded() },
-      Sample("values of a holder", bytes: joined(counter, [7, 2])) { try HeldValuesRequest(decoding: $0).encoded() },
+      Sample("values for a home", bytes: [11, 9, 2, 1, 26, 9]) { try ValuesRequest(decodingStartOf: $0).encoded() },
+      Sample("values of a holder", bytes: joined(counter, [7, 2])) {
+        try HeldValuesRequest(decodingStartOf: $0).encoded()
+      },
       Sample("values left of a range", bytes: joined(counter, [26, 1])) {
-        try LeftValuesRequest(decoding: $0).encoded()
+        try LeftValuesRequest(decodingStartOf: $0).encoded()
       },
       Sample("commit with an answer", bytes: step.encoded()) { try TransactionRequest(decoding: $0).encoded() },
     ]

@@ -12,7 +12,7 @@ extension Sample {
       RankEntry(count: 200, child: 1), RankEntry(bound: [1, 0xbf, 0xf8], count: 64, child: 2),
     ])
     return [
-      Sample("redis node of ranks", bytes: node) { RankEntry.encoded(try RankEntry.all(from: ByteReader($0))[...]) }
+      Sample("redis node of ranks", bytes: node) { RankEntry.encoded(try RankEntry.all(in: $0)[...]) }
     ]
   }
 

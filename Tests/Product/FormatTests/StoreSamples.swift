@@ -25,7 +25,7 @@ extension Sample {
       try Sample(
         name, Entry(position: position, payload: payload), write: { $1.encode(into: &$0) },
         read: { try Entry(from: &$0) })
-    } + [Sample("hard state", state, write: { $1.encode(into: &$0) }, read: { try HardState(from: &$0) })]
+    } + [Sample("hard state", state, write: { $1.write(to: &$0) }, read: { try HardState(from: &$0) })]
   }
 
   private static var staged: LoggedEffect {
@@ -117,7 +117,7 @@ extension Sample {
     whole.range = GroupID(drawn: 5).keys
     whole.prefix = GroupID(drawn: 8).keys.lower
     return [("a part of a table", link), ("a colocation group", whole)].map { name, link in
-      Sample(name, bytes: link.encoded) { try Link(decoding: $0).encoded }
+      Sample(name, bytes: link.encoded()) { try Link(stored: $0).encoded() }
     }
   }
 

@@ -59,11 +59,11 @@ extension Sample {
         return encode(frame)
       },
       try Sample("message gap", gap) {
-        $1.write(to: &$0, now: 10)
+        $0.write($1.ages(at: 10))
       } read: {
-        try MessageGap(from: &$0, now: 10)
+        try MessageGap($0.read(), now: 10)
       },
-      Sample("introduction", bytes: introduction.encoded()) { try Introduction(decoding: $0).encoded() },
+      Sample("introduction", bytes: introduction.encoded()) { try Introduction(decodingStartOf: $0).encoded() },
     ]
   }
 
@@ -205,12 +205,14 @@ extension Sample {
       Sample(
         "wait report", WaitReport(waiting: id, statement: 7, blockers: [id], tablet: tablet, table: TableID(16_384)),
         write: { $1.write(to: &$0) }, read: { try WaitReport(from: &$0) }),
-      Sample("membership request", bytes: membership.encoded()) { try MembershipRequest(decoding: $0).encoded() },
+      Sample("membership request", bytes: membership.encoded()) {
+        try MembershipRequest(decodingStartOf: $0).encoded()
+      },
       Sample(
         "membership", Membership(voters: [1, 2], learners: [3], caughtUp: [1], isSettled: true),
         write: { $1.write(to: &$0) }, read: { try Membership(from: &$0) }),
-      Sample("export with former rows", bytes: export.encoded()) { try ExportRequest(decoding: $0).encoded() },
-      Sample("deadlock probe", bytes: probe.encoded()) { try DeadlockProbe(decoding: $0).encoded() },
+      Sample("export with former rows", bytes: export.encoded()) { try ExportRequest(decodingStartOf: $0).encoded() },
+      Sample("deadlock probe", bytes: probe.encoded()) { try DeadlockProbe(decodingStartOf: $0).encoded() },
     ]
   }
 
@@ -250,7 +252,7 @@ extension Sample {
     let tablet = TabletStatus(
       tablet: Example.tablet, leader: NodeID(2), term: 4, commitIndex: 9, matchIndexes: [NodeID(2): 8], sizeBytes: 300)
     return try requests + [
-      Sample("sequence request", bytes: sequence.encoded()) { try SequenceRequest(decoding: $0).encoded() },
+      Sample("sequence request", bytes: sequence.encoded()) { try SequenceRequest(decodingStartOf: $0).encoded() },
       Sample(
         "cluster status", ClusterStatus(nodes: [node], tablets: [tablet]), write: { $0.write($1) },
         read: { try $0.read(ClusterStatus.self) }),
@@ -379,6 +381,10 @@ extension Sample {
   }
 
   static func resumeTokens() -> [Sample] {
-    [Sample("token", bytes: ResumeToken(key: [1, 2], rowCount: 300).encoded) { try ResumeToken($0).encoded }]
+    [
+      Sample("token", bytes: ResumeToken(key: [1, 2], rowCount: 300).encoded()) {
+        try ResumeToken(decoding: $0).encoded()
+      }
+    ]
   }
 }

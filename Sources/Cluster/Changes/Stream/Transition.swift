@@ -276,17 +276,14 @@ final class Transition {
     func add(_ row: Row, at key: [UInt8]) async throws(SQLError) {
       var match = ByteWriter()
       for position in columns { match.write(row[position]) }
-      var value = ByteWriter()
-      value.writeCount(match.bytes.count)
-      value.writeArray(row) { $0.write($1) }
-      guard try await sorter.add(value.bytes, under: match.bytes + key) else { throw .transactionTooLarge }
+      let value = CodedPair(match.bytes.count, row).encoded()
+      guard try await sorter.add(value, under: match.bytes + key) else { throw .transactionTooLarge }
     }
 
     func next() async throws(SQLError) -> (match: [UInt8], row: Row)? {
       guard let (key, value) = try await sorter.next() else { return nil }
-      var reader = ByteReader(value)
-      guard let count = try? reader.readVarint(), let row = try? reader.readValues() else { throw Window.damage }
-      return (Array(key.prefix(Int(count))), row)
+      guard let fields = try? CodedPair<Int, Row>(decodingStartOf: value) else { throw Window.damage }
+      return (Array(key.prefix(fields.first)), fields.second)
     }
   }
 }

@@ -21,27 +21,10 @@ package struct LeaderBatch: Sendable {
   let jobs: [ArraySlice<Request>]
 
   package init(jobs: [ArraySlice<Request>]) { self.jobs = jobs }
-
-  package func write(to writer: inout ByteWriter) {
-    writer.writeArray(jobs) { writer, requests in
-      writer.writeCount(requests.count)
-      for request in requests { request.write(to: &writer) }
-    }
-  }
-}
-
-extension LeaderBatch {
-  package init(from reader: inout ByteReader, database: Int) throws(CodingError) {
-    jobs = try reader.readArray { reader throws(CodingError) in
-      try reader.readArray { reader throws(CodingError) in try Request(from: &reader, database: database) }[...]
-    }
-  }
 }
 
 /// What an encoded program or plan of this module begins with: a mark that none of SQL's has, and its table.
 package struct BatchTarget: Sendable {
-  private static let mark: Bytes = [0xff] + Bytes(text: "redis")
-
   let table: TableID
   let version: UInt32
   let database: Int
@@ -51,22 +34,6 @@ package struct BatchTarget: Sendable {
   }
 
   init(_ table: KeyTable) { self.init(table.relation, database: table.database) }
-
-  static func begins(_ bytes: Bytes) -> Bool { bytes.starts(with: mark) }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    _ = try reader.readRaw(count: Self.mark.count)
-    (table, version, database) = (TableID(try reader.readFixed()), try reader.readFixed(), Int(try reader.readByte()))
-  }
-
-  package var encoded: [UInt8] {
-    var writer = ByteWriter()
-    writer.writeRaw(Self.mark)
-    writer.writeFixed(table.rawValue)
-    writer.writeFixed(version)
-    writer.write(UInt8(database))
-    return writer.bytes
-  }
 
   /// Nil where the catalog has another version of the table.
   func resolved(in catalog: CatalogSnapshot, by tables: KnownTables) -> KeyTable? {
@@ -86,14 +53,6 @@ struct WriteBatchProgram: WriteProgram {
   /// The node keeps programs and plans, and the services keep the node.
   weak let services: RedisServices?
 
-  var encoded: [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 4096)
-    writer.writeRaw(target.encoded)
-    batch.write(to: &writer)
-    if commitsLater { writer.write(true) }
-    return writer.bytes
-  }
-
   func run(after _: MutationResult, over tablet: any LocalTransaction, _ context: EvaluationContext) throws(SQLError)
     -> MutationResult
   {
@@ -108,16 +67,6 @@ struct WriteBatchProgram: WriteProgram {
       for writes in run.space.buffer.takeBatches() { try keyValues.write(writes) }
     }
     return MutationResult(affectedCount: 0, returned: outcomes)
-  }
-}
-
-extension WriteBatchProgram {
-  init(decoding bytes: Bytes, _ services: RedisServices?) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    let target = try BatchTarget(from: &reader)
-    let batch = try LeaderBatch(from: &reader, database: target.database)
-    let commitsLater = reader.isAtEnd ? false : try reader.readBool()
-    self.init(target: target, batch: batch, commitsLater: commitsLater, services: services)
   }
 }
 
@@ -148,10 +97,11 @@ final class ReadBatchPlan: LeaderPlan {
 
   func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {
     guard let services, case .bytes(let bytes)? = context.parameters.first else { throw .needsSteps }
-    var reader = ByteReader(bytes)
-    guard let batch = try? LeaderBatch(from: &reader, database: table.database) else { throw .needsSteps }
+    guard let (batch, isSpread) = try? LeaderBatch.read(decoding: bytes, database: table.database) else {
+      throw .needsSteps
+    }
     let run = BatchRun(over: TabletRows(table, .reads(tablet)), services)
-    run.waitsAsWhole = !reader.isAtEnd
+    run.waitsAsWhole = isSpread
     return try run.run(batch) { () throws(SQLError) in }
   }
 }

@@ -1,4 +1,3 @@
-import Coding
 import Values
 
 /// A leader answers with rows. An outcome is one row: its stop, the count of its replies, these flattened, its ready keys,
@@ -27,40 +26,6 @@ extension Outcome {
       }
       readyKeys.append(ReadyKey(database: database, kind: kind, key: key))
     }
-  }
-
-  private var encodedRest: Bytes {
-    var writer = ByteWriter(reservingCapacity: 16)
-    for count in [tally.hits, tally.misses, tally.expired] { writer.writeCount(count) }
-    writer.writeArray(messages) { $1.write(to: &$0) }
-    writer.writeOptional(turn) { $1.write(to: &$0) }
-    let (tag, name): (UInt8, Bytes) =
-      switch lack {
-      case nil: (0, [])
-      case .lock(let key): (1, key)
-      case .script: (2, [])
-      case .audience(let channel): (3, channel)
-      }
-    writer.write(tag)
-    writer.write(name)
-    if !sightings.isEmpty { writer.writeArray(sightings) { $1.write(to: &$0) } }
-    return writer.bytes
-  }
-
-  private mutating func decode(rest bytes: Bytes) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    func count() throws(CodingError) -> Int { Int(try reader.readNarrow() as UInt32) }
-    tally = try KeyTally(hits: count(), misses: count(), expired: count())
-    messages = try reader.readArray { r throws(CodingError) in try Publication(from: &r) }
-    turn = try reader.readOptional { r throws(CodingError) in try MessageOrder.Turn(from: &r) }
-    switch try (reader.readByte(), reader.readBytes()) {
-    case (0, _): break
-    case (1, let key): lack = .lock(key: key)
-    case (2, _): lack = .script
-    case (3, let channel): lack = .audience(channel: channel)
-    default: throw .malformed(what: "outcome")
-    }
-    if !reader.isAtEnd { sightings = try reader.readArray { r throws(CodingError) in try Sighting(from: &r) } }
   }
 
   /// The batch may have been committed.

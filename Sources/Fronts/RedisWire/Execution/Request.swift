@@ -1,4 +1,3 @@
-import Coding
 import Schema
 
 /// A command with its arguments, of which the name is the first.
@@ -98,49 +97,6 @@ package struct Request: Sendable {
       if count > request.guardCount { all.append(reply) } else if reply != .integer(1) { return .nullArray }
       return count == request.calls.count ? .array(all) : nil
     }
-  }
-}
-
-extension Request {
-  /// A flag beside the mode.
-  private static var hasAudiences: UInt8 { 0x80 }
-  /// The scope has two bits from here up.
-  private static var scopeShift: UInt8 { 5 }
-
-  /// Without its database, which is the same for a whole batch.
-  func write(to writer: inout ByteWriter) {
-    writer.write(mode.rawValue | scope.rawValue << Self.scopeShift | (audiences.isEmpty ? 0 : Self.hasAudiences))
-    if !audiences.isEmpty {
-      writer.writeArray(audiences) { writer, audience in
-        writer.write(audience.channel)
-        writer.writeCount(audience.count)
-      }
-    }
-    writer.writeCount(guardCount)
-    writer.writeArray(calls) { writer, call in writer.writeArray(call.arguments) { $0.write($1) } }
-  }
-
-  init(from reader: inout ByteReader, database: Int) throws(CodingError) {
-    let first = try reader.readByte()
-    guard let mode = Mode(rawValue: first & (1 << Self.scopeShift - 1)),
-      let scope = Sighting.Scope(rawValue: (first & ~Self.hasAudiences) >> Self.scopeShift)
-    else { throw .malformed(what: "mode of a request") }
-    var audiences: [(channel: Bytes, count: Int)] = []
-    if first & Self.hasAudiences != 0 {
-      audiences = try reader.readArray { r throws(CodingError) in (try r.readBytes(), Int(clamping: try r.readVarint()))
-      }
-    }
-    let guardCount = Int(clamping: try reader.readVarint())
-    let calls = try reader.readArray { reader throws(CodingError) -> Call in
-      let arguments = try reader.readArray { reader throws(CodingError) in try reader.readBytes() }
-      guard let name = arguments.first,
-        let command = CommandTable.command(named: name) ?? InternalCommands.command(named: name),
-        command.accepts(count: arguments.count)
-      else { throw .malformed(what: "command") }
-      return Call(command, arguments, in: database)
-    }
-    guard !calls.isEmpty else { throw .malformed(what: "request") }
-    self.init(calls, mode: mode, guardCount: guardCount, scope: scope, audiences: audiences)
   }
 }
 

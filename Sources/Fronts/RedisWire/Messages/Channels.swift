@@ -44,22 +44,6 @@ final class Channels: Sendable {
   struct Census {
     var channels: [Bytes: Int] = [:]
     var patterns: Set<Bytes> = []
-
-    var encoded: Bytes {
-      var writer = ByteWriter()
-      for (name, count) in Array(channels) + patterns.map({ (key: $0, value: 0) }) {
-        writer.write(name)
-        writer.writeCount(count)
-      }
-      return writer.bytes
-    }
-
-    mutating func add(encoded bytes: Bytes) {
-      var reader = ByteReader(bytes)
-      while let name = try? reader.readBytes(), let count = try? reader.readVarint() {
-        if count == 0 { patterns.insert(name) } else { channels[name, default: 0] += Int(clamping: count) }
-      }
-    }
   }
 
   private struct State {

@@ -3,13 +3,13 @@ import Keys
 
 /// What a node tells a publishing node of its interests.
 package struct InterestUpdate: Sendable {
-  let node: NodeID
+  var node: NodeID
   /// By the hybrid clock.
-  let time: UInt64
+  var time: UInt64
   /// The time of the update that this one follows; 0 where it has all interests.
-  let previous: UInt64
-  let added: [UInt64]
-  let removed: [UInt64]
+  var previous: UInt64
+  var added: [UInt64]
+  var removed: [UInt64]
 
   package init(node: NodeID, time: UInt64, previous: UInt64, added: [UInt64], removed: [UInt64]) {
     self.node = node
@@ -18,19 +18,16 @@ package struct InterestUpdate: Sendable {
     self.added = added
     self.removed = removed
   }
+}
 
-  init(from reader: inout ByteReader) throws(CodingError) {
-    try self.init(
-      node: NodeID(reader.readNarrow()), time: reader.readFixed(), previous: reader.readFixed(),
-      added: reader.readArray { r throws(CodingError) in try r.readFixed() },
-      removed: reader.readArray { r throws(CodingError) in try r.readFixed() })
-  }
+extension InterestUpdate: Record {
+  package static var blank: Self { Self(node: NodeID(0), time: 0, previous: 0, added: [], removed: []) }
 
-  func write(to writer: inout ByteWriter) {
-    writer.writeVarint(UInt64(node.rawValue))
-    writer.writeFixed(time)
-    writer.writeFixed(previous)
-    writer.writeArray(added) { $0.writeFixed($1) }
-    writer.writeArray(removed) { $0.writeFixed($1) }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&node)
+    try coder.fixed(&time)
+    try coder.fixed(&previous)
+    try coder.fixed(&added)
+    try coder.fixed(&removed)
   }
 }

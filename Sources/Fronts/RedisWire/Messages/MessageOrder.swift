@@ -24,15 +24,6 @@ package final class MessageOrder: Sendable {
       self.node = node
     }
 
-    init(from reader: inout ByteReader) throws(CodingError) {
-      try self.init(time: reader.readFixed(), node: NodeID(reader.readNarrow()))
-    }
-
-    func write(to writer: inout ByteWriter) {
-      writer.writeFixed(time)
-      writer.writeVarint(UInt64(node.rawValue))
-    }
-
     package static func < (a: Self, b: Self) -> Bool { (a.time, a.node) < (b.time, b.node) }
   }
 
@@ -138,11 +129,10 @@ package final class MessageOrder: Sendable {
       let answers = await peers.send(.hold(Array(part), turn), with: Array(part), to: asked)
       isOrdered = isOrdered && answers.count == asked.count
       for (node, answer) in answers {
-        var reader = ByteReader(answer)
-        if (try? reader.readBool()) == true { awaited.insert(node) }
-        for place in part.indices {
-          guard let count: UInt32 = try? reader.readNarrow(), count > 0 else { continue }
-          counts[place] += Int(count)
+        let held = Self.held(decoding: answer, messageCount: part.count)
+        if held.hasEarlierTurn { awaited.insert(node) }
+        for (place, count) in zip(part.indices, held.counts) where count > 0 {
+          counts[place] += count
           holders.insert(node)
         }
       }

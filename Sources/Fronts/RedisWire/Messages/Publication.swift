@@ -1,5 +1,3 @@
-import Coding
-
 package struct Publication: Sendable {
   let channel: Bytes
   let payload: Bytes
@@ -16,16 +14,6 @@ package struct Publication: Sendable {
     guard call.publishes else { throw CommandError("\(call.command.name) needs a connection") }
     guard call.arguments[1].count <= RedisLimits.nameBytesMax else { throw CommandError.nameTooLong }
     self.init(channel: call.arguments[1], payload: call.arguments[2], isShard: call.command.name == "spublish")
-  }
-
-  init(from reader: inout ByteReader) throws(CodingError) {
-    try self.init(channel: reader.readBytes(), payload: reader.readBytes(), isShard: reader.readBool())
-  }
-
-  func write(to writer: inout ByteWriter) {
-    writer.write(channel)
-    writer.write(payload)
-    writer.write(isShard)
   }
 
   var byteCount: Int { channel.count + payload.count + 2 * RedisLimits.overheadBytes }

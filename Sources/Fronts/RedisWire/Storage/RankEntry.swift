@@ -26,7 +26,15 @@ package struct RankEntry {
   }
 
   /// At least one, up to the end of the bytes.
-  package static func all(from reader: consuming ByteReader) throws -> [RankEntry] {
+  package static func all(in bytes: [UInt8]) throws -> [RankEntry] { try all(from: ByteReader(bytes)) }
+
+  /// The value of a head that has a tree: the floor, the number of the last node, and the entries of the root.
+  static func root(in bytes: [UInt8]) throws -> (floor: [UInt8], lastNumber: Int, entries: [RankEntry]) {
+    var reader = ByteReader(bytes)
+    return (try reader.readBytes(), try number(from: &reader), try all(from: reader))
+  }
+
+  private static func all(from reader: consuming ByteReader) throws -> [RankEntry] {
     var entries: [RankEntry] = []
     entries.reserveCapacity(RankIndex.entriesMax)
     repeat {
@@ -41,5 +49,5 @@ package struct RankEntry {
   }
 
   /// Small enough that no sum overflows.
-  static func number(from reader: inout ByteReader) throws -> Int { Int(min(try reader.readVarint(), 1 << 38)) }
+  private static func number(from reader: inout ByteReader) throws -> Int { Int(min(try reader.readVarint(), 1 << 38)) }
 }

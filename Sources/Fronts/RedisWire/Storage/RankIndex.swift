@@ -43,10 +43,7 @@ struct RankIndex {
       nodes = [Self.root: [Entry(count: head.size)]]
       return
     }
-    var reader = ByteReader(head.value)
-    guard let floor = try? reader.readBytes(), let last = try? Entry.number(from: &reader),
-      let entries = try? Entry.all(from: reader)
-    else { throw head.damage }
+    guard let (floor, last, entries) = try? Entry.root(in: head.value) else { throw head.damage }
     self.floor = floor
     lastNumber = last
     nodes = [Self.root: entries]
@@ -133,7 +130,7 @@ struct RankIndex {
   private mutating func load(nodes numbers: [Int]) throws {
     let missing = Set(numbers.filter { nodes[$0] == nil }).sorted()
     for (number, row) in zip(missing, try space.members(missing.map(Self.id), of: head)) {
-      guard let entries = try? Entry.all(from: ByteReader(row?.value ?? [])) else { throw head.damage }
+      guard let entries = try? Entry.all(in: row?.value ?? []) else { throw head.damage }
       nodes[number] = entries
       try checkChildren(of: entries)
     }

@@ -1,5 +1,3 @@
-import Coding
-
 /// The version of a key that a command has read or written, for the caches of clients. A key that does not exist has version 0.
 package struct Sighting: Sendable {
   /// Which commands of a request leave sightings.
@@ -18,22 +16,6 @@ package struct Sighting: Sendable {
     self.key = TrackedKey(database: database, name: key)
     self.version = version
     self.replaced = replaced
-  }
-
-  init(from reader: inout ByteReader) throws(CodingError) {
-    let database = Int(try reader.readByte())
-    guard database < RedisLimits.databaseCount else { throw .malformed(what: "database of a sighting") }
-    try self.init(
-      database: database, key: reader.readBytes(),
-      version: Int(truncatingIfNeeded: reader.readFixed() as UInt64),
-      replaced: reader.readOptional { r throws(CodingError) in Int(truncatingIfNeeded: try r.readFixed() as UInt64) })
-  }
-
-  func write(to writer: inout ByteWriter) {
-    writer.write(UInt8(key.database))
-    writer.write(key.name)
-    writer.writeFixed(UInt64(truncatingIfNeeded: version))
-    writer.writeOptional(replaced) { $0.writeFixed(UInt64(truncatingIfNeeded: $1)) }
   }
 
   /// - Parameter before: the heads of the command's keys before it ran.

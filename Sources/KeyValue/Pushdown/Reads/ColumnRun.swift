@@ -103,7 +103,7 @@ struct ColumnRun {
   }
 
   mutating func finish() throws(MVCCError) -> ReadBatch {
-    let resume = resumeKey.map { ResumeToken(key: $0, rowCount: rowCountBefore + pipeline.readyCount).encoded }
+    let resume = resumeKey.map { ResumeToken(key: $0, rowCount: rowCountBefore + pipeline.readyCount).encoded() }
     var result = ReadBatch(rows: [], resume: pipeline.rowsWanted > 0 ? resume : nil, rowsRead: rowsRead)
     result.rowsCached = rowsCached
     do { (result.rows, result.columns) = try pipeline.finish(asColumns: wantsColumns) } catch {

@@ -38,7 +38,7 @@ package struct ReadExecutor: Sendable {
     let (lower, upper) = (bounds.first?.lower ?? [], bounds.last?.upper ?? [])
     var token = ResumeToken(key: read.isBackward ? upper : lower, rowCount: 0)
     if let resume {
-      do { token = try ResumeToken(resume) } catch {
+      do { token = try ResumeToken(decoding: resume) } catch {
         throw .statement(SQLError(.protocolViolation, "a read goes on with bytes that no read gave"))
       }
     }

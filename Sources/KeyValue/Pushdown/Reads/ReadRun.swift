@@ -179,6 +179,6 @@ struct ReadRun {
     let rows = runner.finish()
     guard let resumeKey else { return ReadBatch(rows: rows, resume: nil, rowsRead: rowsRead) }
     let token = ResumeToken(key: resumeKey, rowCount: rowCountBefore + rows.count)
-    return ReadBatch(rows: rows, resume: token.encoded, rowsRead: rowsRead)
+    return ReadBatch(rows: rows, resume: token.encoded(), rowsRead: rowsRead)
   }
 }

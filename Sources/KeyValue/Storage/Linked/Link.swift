@@ -19,29 +19,8 @@ package struct Link: Hashable, Sendable {
   /// Where a store has its link, among the reserved keys. An empty value is none.
   static let key: [UInt8] = [0, 0, 0, 0, 0x6c]
 
-  package var encoded: [UInt8] {
-    var writer = ByteWriter()
-    writer.write(Format.link.version)
-    for bytes in [range.lower, range.upper, prefix] { writer.write(bytes) }
-    for time in [sourceTime, time] { writer.writeFixed(time.rawValue) }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(StorageError) {
-    var reader = ByteReader(bytes)
-    do throws(CodingError) {
-      guard try reader.readByte() == Format.link.version else { throw .malformed(what: "version") }
-      range = Keys.KeyRange(lower: try reader.readBytes(), upper: try reader.readBytes())
-      prefix = try reader.readBytes()
-      sourceTime = HybridTime(rawValue: try reader.readFixed())
-      time = HybridTime(rawValue: try reader.readFixed())
-      let count = GroupID(startOf: prefix) == nil ? KeptRelations.prefixByteCount : GroupID.byteCount
-      guard prefix.count == count, range.lower.count >= prefix.count, sourceTime < time else {
-        throw .malformed(what: "content")
-      }
-    } catch {
-      throw .corrupt("the record of a store's link: \(error)")
-    }
+  package init(stored bytes: [UInt8]) throws(StorageError) {
+    do { try self.init(decodingStartOf: bytes) } catch { throw .corrupt("the record of a store's link: \(error)") }
   }
 
   /// The source's key for one that is shown; the nearer end of the range for a key outside of it.
@@ -57,5 +36,21 @@ package struct Link: Hashable, Sendable {
     key += prefix
     key += document.dropFirst(prefix.count)
     VersionedKey.appendSuffix(time: time, writeID: 0, to: &key)
+  }
+}
+
+extension Link: Record {
+  package static var blank: Self {
+    Self(range: Keys.KeyRange(lower: [], upper: []), prefix: [], sourceTime: .zero, time: .zero)
+  }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(Format.link.version, of: "a link")
+    try coder.field(&range)
+    try coder.field(&prefix)
+    try coder.field(&sourceTime)
+    try coder.field(&time)
+    let count = GroupID(startOf: prefix) == nil ? KeptRelations.prefixByteCount : GroupID.byteCount
+    try coder.require(prefix.count == count && range.lower.count >= prefix.count && sourceTime < time, "content")
   }
 }

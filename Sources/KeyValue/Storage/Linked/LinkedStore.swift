@@ -49,7 +49,7 @@ final class LinkedStore: Store {
         try engine.destroyStore(at: sourceDirectory(in: directory))
         return own
       }
-      let link = try Link(decoding: bytes)
+      let link = try Link(stored: bytes)
       let source = try engine.openStore(at: sourceDirectory(in: directory), options: .frozen)
       return LinkedStore(own, Source(source, link), at: directory, in: engine)
     } catch {
@@ -227,7 +227,7 @@ extension StorageEngine {
     defer { copy.close() }
     try copy.dropFiles(outside: link.range)
     var batch = WriteBatch()
-    batch.put(.regular, key: Link.key, value: link.encoded)
+    batch.put(.regular, key: Link.key, value: link.encoded())
     try own.ingest(batch)
   }
 }

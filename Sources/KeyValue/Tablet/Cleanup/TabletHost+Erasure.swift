@@ -72,10 +72,8 @@ extension TabletHost {
   }
 
   private static func record(of goal: UInt64) -> WriteBatch {
-    var writer = ByteWriter()
-    writer.writeFixed(goal)
     var batch = WriteBatch()
-    batch.put(.regular, key: goalKey, value: writer.bytes)
+    batch.put(.regular, key: goalKey, value: FullWidth(goal).encoded())
     return batch
   }
 
@@ -99,8 +97,8 @@ extension TabletHost {
     }
     guard let store = replica.store else { return 0 }
     // A store that cannot be read counts as never erased.
-    var reader = ByteReader((try? store.get(.regular, Self.goalKey)) ?? [])
-    let goal: UInt64 = (try? reader.readFixed()) ?? 0
+    let stored = (try? store.get(.regular, Self.goalKey)) ?? []
+    let goal = (try? FullWidth<UInt64>(decodingStartOf: stored))?.value ?? 0
     erasure.recorded[replica.id] = (replica.replica, replica.storeName, goal)
     return goal
   }

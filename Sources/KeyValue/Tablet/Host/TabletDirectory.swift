@@ -106,47 +106,43 @@ package struct TabletDirectory: Sendable {
       return answer.encoded { $1.write(to: &$0) }
     }
     transport.handle(NodeService.export.rawValue, on: loop) { _, bytes, _ in
-      let request = try ExportRequest(decoding: bytes)
-      return await self.host(of: request.tablet).export(request).encoded { $1.write(to: &$0) }
+      let request = try ExportRequest(decodingStartOf: bytes)
+      return await self.host(of: request.tablet).export(request).encoded()
     }
     transport.handle(NodeService.writeWatch.rawValue, on: loop) { _, bytes, _ in
-      await self.wait(for: try WriteWatch(decoding: bytes))
+      await self.wait(for: try WriteWatch(decodingStartOf: bytes))
       return []
     }
     transport.handle(NodeService.link.rawValue, on: loop) { _, bytes, _ in
-      [await self.link(try LinkRequest(decoding: bytes)) ? 1 : 0]
+      [await self.link(try LinkRequest(decodingStartOf: bytes)) ? 1 : 0]
     }
     transport.handle(NodeService.closedTime.rawValue, on: loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      let tablet = TabletID(try reader.readVarint())
+      let tablet = try TabletID(decodingStartOf: bytes)
       return await self.host(of: tablet).closedTime(of: tablet).encoded { $1.write(to: &$0) }
     }
     transport.handle(NodeService.leaderActivity.rawValue, on: loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      let tablet = TabletID(try reader.readVarint())
+      let tablet = try TabletID(decodingStartOf: bytes)
       return await self.host(of: tablet).activity(of: tablet).encoded()
     }
     transport.handle(NodeService.hasForked.rawValue, on: loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      let parent = TabletID(try reader.readVarint())
-      let child = TabletID(try reader.readVarint())
-      return [await self.host(of: parent).fork(of: child, from: parent).rawValue]
+      let tablets = try CodedPair<TabletID, TabletID>(decodingStartOf: bytes)
+      return [await self.host(of: tablets.first).fork(of: tablets.second, from: tablets.first).rawValue]
     }
     transport.handle(NodeService.membership.rawValue, on: loop) { _, bytes, _ in
-      let request = try MembershipRequest(decoding: bytes)
-      return await self.host(of: request.tablet).membership(request).encoded { $1.write(to: &$0) }
+      let request = try MembershipRequest(decodingStartOf: bytes)
+      return await self.host(of: request.tablet).membership(request).encoded()
     }
     transport.handle(NodeService.installCheckpoint.rawValue, on: loop) { _, bytes, _ in
-      let offer = try CheckpointOffer(decoding: bytes)
+      let offer = try CheckpointOffer(decodingStartOf: bytes)
       return [try await self.host(of: offer.tablet).answer(offer).rawValue]
     }
     transport.handle(NodeService.rebuildReplica.rawValue, on: loop) { _, bytes, _ in
-      let request = try RebuildRequest(decoding: bytes)
+      let request = try RebuildRequest(decodingStartOf: bytes)
       try await self.host(of: request.tablet).rebuild(request)
       return []
     }
     transport.handle(NodeService.readCheckpoint.rawValue, on: loop) { _, bytes, _ in
-      let request = try CheckpointChunkRequest(decoding: bytes)
+      let request = try CheckpointChunkRequest(decodingStartOf: bytes)
       return try await self.host(of: request.tablet).readCheckpoint(request)
     }
   }

@@ -15,21 +15,6 @@ package struct LinkRequest: Sendable {
   package init(tablet: TabletID, source: TabletID, link: Link) {
     (self.tablet, self.source, self.link) = (tablet, source, link)
   }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(tablet.rawValue)
-    writer.writeVarint(source.rawValue)
-    writer.write(link.encoded)
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws {
-    var reader = ByteReader(bytes)
-    self.init(
-      tablet: TabletID(try reader.readVarint()), source: TabletID(try reader.readVarint()),
-      link: try Link(decoding: try reader.readBytes()))
-  }
 }
 
 extension TabletDirectory {
@@ -161,5 +146,17 @@ extension TabletHost {
     let wanted = new.bounds.moved(to: group)
     return catalog.tablets[replica.id]?.bounds == wanted
       && !KeyRange.isLess(replica.cuts.last?.key ?? wanted.upper, wanted.upper)
+  }
+}
+
+extension LinkRequest: Record {
+  package static var blank: Self { Self(tablet: TabletID(0), source: TabletID(0), link: .blank) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var stored = link.encoded()
+    try coder.field(&tablet)
+    try coder.field(&source)
+    try coder.field(&stored)
+    if coder.isReading { link = try Link(decodingStartOf: stored) }
   }
 }

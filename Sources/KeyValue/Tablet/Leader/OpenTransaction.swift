@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import MVCC
+import Mutants
 import Operations
 import Schema
 import Storage
@@ -231,7 +232,11 @@ extension OpenTransaction {
   var answerBytes: Int {
     answers.reduce(0) { $0 + ($1.key.sequence >= floor ? $1.value.result.sizeEstimate : 0) }
   }
+}
 
+// MARK: The record of a leadership transfer
+
+extension OpenTransaction {
   /// Of a transaction that is not open any more, the ledger has the writes.
   func write(to writer: inout ByteWriter, now: UInt64) {
     writer.write(id)
@@ -261,7 +266,7 @@ extension OpenTransaction {
   }
 
   convenience init(from reader: inout ByteReader, owner: LockTable.Owner, now: UInt64) throws(CodingError) {
-    let (id, epoch, isOpen) = (try reader.readTransactionID(), try reader.readVarint(), try reader.readBool())
+    let (id, epoch, isOpen) = (try reader.read(TransactionID.self), try reader.readVarint(), try reader.readBool())
     self.init(id: id, owner: owner, epoch: epoch, state: isOpen ? .open : .prepared, now: now)
     lastHeard -= min(now, try reader.readVarint())
     for _ in 0..<(try reader.readCount(minimumSize: 5)) {
@@ -283,6 +288,51 @@ extension OpenTransaction {
     for _ in 0..<(try reader.readCount(minimumSize: 10)) {
       let request = RequestID(client: try reader.readFixed(), sequence: try reader.readVarint())
       answers[request] = try reader.readMutateAnswer()
+    }
+  }
+}
+
+extension TabletLeader {
+  /// What `inherit` reads: the transactions with their locks, then the splits of those that have any.
+  /// - Returns: nil where a transaction is pinned, or that is too long. Keys may be longer than `fitsHandOver` estimates.
+  func record(of handed: [HandedTransaction]) -> [UInt8]? {
+    if handed.contains(where: \.transaction.isPinned) { return nil }
+    var writer = ByteWriter()
+    writer.writeArray(handed) { writer, handed in
+      handed.transaction.write(to: &writer, now: now)
+      writer.writeArray(handed.grants) { writer, grant in
+        writer.write(grant.key)
+        writer.write(grant.strength.rawValue)
+        writer.writeOptional(grant.statement) { $0.writeVarint(UInt64($1)) }
+      }
+    }
+    for transaction in handed.map(\.transaction) where !transaction.splits.isEmpty {
+      writer.write(transaction.id)
+      writer.write(transaction.splits)
+    }
+    return writer.bytes.count <= environment.settings.handedOverBytesMax ? writer.bytes : nil
+  }
+
+  /// Goes on with the transactions of the predecessor, whose record stands right before this leader's first entry.
+  func inherit(_ record: [UInt8]) throws(CodingError) {
+    followsHandOver = true
+    var reader = ByteReader(record)
+    for _ in 0..<(try reader.readCount(minimumSize: 17)) {
+      let transaction = try OpenTransaction(from: &reader, owner: drawNumber(), now: now)
+      let grants = try reader.readArray(minimumSize: 3) { reader throws(CodingError) in
+        LockTable.Grant(
+          key: try reader.readBytes(), strength: try reader.readLockStrength(),
+          statement: try reader.readOptional { reader throws(CodingError) -> UInt32 in try reader.readNarrow() })
+      }
+      // Its commit or its resolution was in the log before the record.
+      guard transaction.isOpen || tablet.ledger.staged[transaction.id] != nil else { continue }
+      probe("a new leader inherits a transaction")
+      add(transaction)
+      locks.restore(grants, of: transaction.owner)
+    }
+    while !reader.isAtEnd {
+      let (id, splits) = (try reader.read(TransactionID.self), try reader.readTablets())
+      transactions[id]?.splits = splits
     }
   }
 }

@@ -154,52 +154,9 @@ extension TabletLeader {
     return propose([write]) != nil
   }
 
-  /// What `inherit` reads: the transactions with their locks, then the splits of those that have any.
-  /// - Returns: nil where a transaction is pinned, or that is too long. Keys may be longer than `fitsHandOver` estimates.
-  func record(of handed: [HandedTransaction]) -> [UInt8]? {
-    if handed.contains(where: \.transaction.isPinned) { return nil }
-    var writer = ByteWriter()
-    writer.writeArray(handed) { writer, handed in
-      handed.transaction.write(to: &writer, now: now)
-      writer.writeArray(handed.grants) { writer, grant in
-        writer.write(grant.key)
-        writer.write(grant.strength.rawValue)
-        writer.writeOptional(grant.statement) { $0.writeVarint(UInt64($1)) }
-      }
-    }
-    for transaction in handed.map(\.transaction) where !transaction.splits.isEmpty {
-      writer.write(transaction.id)
-      writer.write(transaction.splits)
-    }
-    return writer.bytes.count <= environment.settings.handedOverBytesMax ? writer.bytes : nil
-  }
-
   func propose(_ records: [LoggedWrite]) -> LogIndex? {
     let result = tablet.raft.propose([LogCommand(writes: records).encoded()], effects: &tablet.effects)
     return if case .accepted(let index, _) = result { index } else { nil }
-  }
-
-  /// Goes on with the transactions of the predecessor, whose record stands right before this leader's first entry.
-  func inherit(_ record: [UInt8]) throws(CodingError) {
-    followsHandOver = true
-    var reader = ByteReader(record)
-    for _ in 0..<(try reader.readCount(minimumSize: 17)) {
-      let transaction = try OpenTransaction(from: &reader, owner: drawNumber(), now: now)
-      let grants = try reader.readArray(minimumSize: 3) { reader throws(CodingError) in
-        LockTable.Grant(
-          key: try reader.readBytes(), strength: try reader.readLockStrength(),
-          statement: try reader.readOptional { reader throws(CodingError) -> UInt32 in try reader.readNarrow() })
-      }
-      // Its commit or its resolution was in the log before the record.
-      guard transaction.isOpen || tablet.ledger.staged[transaction.id] != nil else { continue }
-      probe("a new leader inherits a transaction")
-      add(transaction)
-      locks.restore(grants, of: transaction.owner)
-    }
-    while !reader.isAtEnd {
-      let (id, splits) = (try reader.readTransactionID(), try reader.readTablets())
-      transactions[id]?.splits = splits
-    }
   }
 }
 

@@ -69,9 +69,8 @@ extension TabletLeader {
   private func storedAnswer(_ bytes: [UInt8]) -> TabletAnswer<MutateAnswer> {
     // Its rows were erased.
     if bytes.isEmpty { return .outcomeUnknown }
-    var reader = ByteReader(bytes)
     do {
-      return .done(MutateAnswer(result: try reader.readMutationResult()))
+      return .done(MutateAnswer(result: try MutationResult(decodingStartOf: bytes)))
     } catch {
       environment.logger.error("stored result cannot be read", metadata: ["tablet": "\(id)", "error": "\(error)"])
       return .outcomeUnknown

@@ -17,30 +17,21 @@ package struct LeaseRoll: Hashable, Sendable {
 
   var document: DocumentWrite { DocumentWrite(documentKey: Self.key, packedRow: encoded()) }
 
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeArray(epochs.sorted { $0.key < $1.key }) { writer, entry in
-      writer.writeVarint(UInt64(entry.key.rawValue))
-      writer.writeVarint(entry.value)
-    }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    let entries = try reader.readArray { reader throws(CodingError) in
-      (NodeID(try reader.readNarrow()), try reader.readVarint())
-    }
-    epochs = Dictionary(entries, uniquingKeysWith: max)
-  }
-
   /// The newest version; empty where the store has none.
   init(in store: any Store) throws {
     let cursor = try store.cursor(.regular, lower: Self.key, upper: KeyRange(prefix: Self.key)?.upper, pointPrefix: nil)
     if cursor.isValid {
-      try self.init(decoding: Array(cursor.value.dropFirst()))
+      try self.init(decodingStartOf: Array(cursor.value.dropFirst()))
     } else {
       self.init(epochs: [:])
     }
+  }
+}
+
+extension LeaseRoll: Record {
+  package static var blank: Self { Self(epochs: [:]) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&epochs)
   }
 }

@@ -73,11 +73,8 @@ extension TabletHost {
     if leader == environment.node {
       answer = await grantReadLease(of: id, to: leader, epoch: epoch)
     } else {
-      var writer = ByteWriter()
-      writer.writeVarint(id.rawValue)
-      writer.writeVarint(epoch)
-      let bytes = try? await environment.call(leader, .readLease, writer.bytes, Self.callNanoseconds)
-      answer = bytes.flatMap { try? TabletAnswer(decoding: $0, WriteNotice.init(from:)) }
+      let bytes = try? await environment.call(leader, .readLease, CodedPair(id, epoch).encoded(), Self.callNanoseconds)
+      answer = bytes.flatMap { try? TabletAnswer(decoding: $0) }
     }
     // A replica that has taken this one's place meanwhile has missed notices, and asks for itself.
     guard case .done(let notice)? = answer else { return }
@@ -92,9 +89,7 @@ extension TabletHost {
     }
     _ = await leaders.mapConcurrently { [environment] tablet, node in
       if node == environment.node { return await self.endReadLease(of: tablet, at: node) }
-      var writer = ByteWriter()
-      writer.writeVarint(tablet.rawValue)
-      _ = try? await environment.call(node, .returnReadLease, writer.bytes, Self.callNanoseconds)
+      _ = try? await environment.call(node, .returnReadLease, tablet.encoded(), Self.callNanoseconds)
     }
   }
 
@@ -137,10 +132,10 @@ extension TabletHost {
     if node == environment.node {
       guard await hear(notice) else { return }
     } else {
-      var writer = ByteWriter()
-      notice.write(to: &writer)
       // The answer's frame carries the holder's clock.
-      guard (try? await environment.call(node, .writeNotice, writer.bytes, Self.callNanoseconds)) == [1] else { return }
+      guard (try? await environment.call(node, .writeNotice, notice.encoded(), Self.callNanoseconds)) == [1] else {
+        return
+      }
     }
     replicas[notice.tablet]?.leader?.leaseHolders?.confirmed(notice.stamp, by: node)
   }
@@ -164,20 +159,17 @@ extension TabletHost {
 extension TabletDirectory {
   func serveReadLeases(on transport: Transport) {
     transport.handle(NodeService.readLease.rawValue, on: hosts[0].loop) { origin, bytes, _ in
-      var reader = ByteReader(bytes)
-      let tablet = TabletID(try reader.readVarint())
-      let answer = await self.host(of: tablet).grantReadLease(of: tablet, to: origin, epoch: try reader.readVarint())
-      return answer.encoded { $1.write(to: &$0) }
+      let request = try CodedPair<TabletID, UInt64>(decodingStartOf: bytes)
+      let tablet = request.first
+      return await self.host(of: tablet).grantReadLease(of: tablet, to: origin, epoch: request.second).encoded()
     }
     transport.handle(NodeService.returnReadLease.rawValue, on: hosts[0].loop) { origin, bytes, _ in
-      var reader = ByteReader(bytes)
-      let tablet = TabletID(try reader.readVarint())
+      let tablet = try TabletID(decodingStartOf: bytes)
       await self.host(of: tablet).endReadLease(of: tablet, at: origin)
       return []
     }
     transport.handle(NodeService.writeNotice.rawValue, on: hosts[0].loop) { _, bytes, _ in
-      var reader = ByteReader(bytes)
-      let notice = try WriteNotice(from: &reader)
+      let notice = try WriteNotice(decodingStartOf: bytes)
       return [await self.host(of: notice.tablet).hear(notice) ? 1 : 0]
     }
   }

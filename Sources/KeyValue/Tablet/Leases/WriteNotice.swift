@@ -36,18 +36,17 @@ package struct WriteNotice: Hashable, Sendable {
     self.keys = keys
     self.endsLease = endsLease
   }
+}
 
-  package func write(to writer: inout ByteWriter) {
-    for number in [tablet.rawValue, stamp.term, stamp.number, applied.raw] { writer.writeVarint(number) }
-    writer.writeArray(keys) { $0.write($1) }
-    writer.write(endsLease)
-  }
+extension WriteNotice: Record {
+  package static var blank: Self { Self(tablet: TabletID(0), stamp: .zero, applied: .zero, keys: []) }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    tablet = TabletID(try reader.readVarint())
-    stamp = Stamp(term: try reader.readVarint(), number: try reader.readVarint())
-    applied = LogIndex(try reader.readVarint())
-    keys = try reader.readArray { reader throws(CodingError) in try reader.readKeyRange() }
-    endsLease = try reader.readBool()
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablet)
+    try coder.field(&stamp.term)
+    try coder.field(&stamp.number)
+    try coder.field(&applied.raw)
+    try coder.field(&keys)
+    try coder.field(&endsLease)
   }
 }

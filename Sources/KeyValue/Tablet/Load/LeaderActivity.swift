@@ -9,19 +9,6 @@ package struct LeaderActivity: Sendable {
   package var servesClients = false
 
   package init() {}
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    resolvesIntents = try reader.readBool()
-    servesClients = try reader.readBool()
-  }
-
-  func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.write(resolvesIntents)
-    writer.write(servesClients)
-    return writer.bytes
-  }
 }
 
 extension TabletHost {
@@ -38,5 +25,14 @@ extension TabletHost {
     }
     activity.servesClients = !replica.isResting && replica.origins.isSteady
     return activity
+  }
+}
+
+extension LeaderActivity: Record {
+  package static var blank: Self { Self() }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&resolvesIntents)
+    try coder.field(&servesClients)
   }
 }

@@ -35,22 +35,11 @@ package struct BacklogFiles: Sendable {
   package func write(_ file: Backlog.File, of appends: [Append]) throws -> [BacklogExtent] {
     let messages = appends.map { Message(term: .zero, body: .append($0)).encoded() }
     let checksums = messages.map { CRC32C.of($0[...]) }
-    var table = ByteWriter()
-    table.writeFixed(file.created)
-    table.writeCount(file.pieces.count)
-    for (place, piece) in file.pieces.enumerated() {
-      table.writeVarint(piece.previous.term.raw)
-      table.writeVarint(piece.previous.index.raw)
-      table.writeVarint(piece.last.raw)
-      table.writeVarint(UInt64(piece.byteCount))
-      table.writeVarint(UInt64(messages[place].count))
-      table.writeFixed(checksums[place])
+    let lines = file.pieces.enumerated().map { place, piece in
+      Table.Line(piece: piece, messageByteCount: messages[place].count, checksum: checksums[place])
     }
-    var head = ByteWriter()
-    head.write(Format.backlog.version)
-    head.writeFixed(UInt32(table.bytes.count))
-    head.writeFixed(CRC32C.of(table.bytes[...]))
-    var bytes = head.bytes + table.bytes
+    let table = Table(created: file.created, lines: lines).encoded()
+    var bytes = Head(tableByteCount: UInt32(table.count), checksum: CRC32C.of(table[...])).encoded() + table
     var extents: [BacklogExtent] = []
     for (message, checksum) in zip(messages, checksums) {
       extents.append(BacklogExtent(path: file.path, offset: bytes.count, byteCount: message.count, checksum: checksum))
@@ -62,25 +51,21 @@ package struct BacklogFiles: Sendable {
 
   /// Reads the table of a file that an earlier process has written.
   package func file(at path: String) throws -> Backlog.File {
-    var head = ByteReader(try read(path, offset: 0, count: Self.headByteCount))
-    guard try head.readByte() == Format.backlog.version else { throw Self.damage(of: path) }
-    let length = Int(try head.readFixed(UInt32.self))
-    let checksum = try head.readFixed(UInt32.self)
+    let head = try Head(decodingStartOf: read(path, offset: 0, count: Self.headByteCount))
+    guard head.version == Format.backlog.version else { throw Self.damage(of: path) }
+    let length = Int(head.tableByteCount)
     guard length <= (try files.size(path)) else { throw Self.damage(of: path) }
     let bytes = try read(path, offset: Self.headByteCount, count: length)
-    guard CRC32C.of(bytes[...]) == checksum else { throw Self.damage(of: path) }
+    guard CRC32C.of(bytes[...]) == head.checksum else { throw Self.damage(of: path) }
 
-    var table = ByteReader(bytes)
-    var file = Backlog.File(path: path, created: try table.readFixed(), pieces: [])
+    let table = try Table(decodingStartOf: bytes)
+    var file = Backlog.File(path: path, created: table.created, pieces: table.lines.map(\.piece))
     var extents: [BacklogExtent] = []
     var offset = Self.headByteCount + length
-    for _ in 0..<(try table.readVarint()) {
-      let previous = LogPosition(term: Term(try table.readVarint()), index: LogIndex(try table.readVarint()))
-      let last = LogIndex(try table.readVarint())
-      file.pieces.append(Backlog.Piece(previous: previous, last: last, byteCount: try table.readNarrow()))
-      let byteCount: Int = try table.readNarrow()
-      extents.append(BacklogExtent(path: path, offset: offset, byteCount: byteCount, checksum: try table.readFixed()))
-      offset += byteCount
+    for line in table.lines {
+      extents.append(
+        BacklogExtent(path: path, offset: offset, byteCount: line.messageByteCount, checksum: line.checksum))
+      offset += line.messageByteCount
     }
     // A crash may have cut the file short.
     guard !extents.isEmpty, try read(path, offset: offset - 1, count: 2).count == 1 else { throw Self.damage(of: path) }
@@ -145,4 +130,47 @@ package struct BacklogFiles: Sendable {
   }
 
   private static func damage(of path: String) -> CheckpointError { CheckpointError(description: "\(path) is damaged") }
+}
+
+private struct Head: Record {
+  var version = Format.backlog.version
+  var tableByteCount: UInt32 = 0
+  var checksum: UInt32 = 0
+
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&version)
+    try coder.fixed(&tableByteCount)
+    try coder.fixed(&checksum)
+  }
+}
+
+private struct Table: Record {
+  struct Line: Record {
+    var piece = Backlog.Piece(previous: LogPosition(term: .zero, index: .zero), last: .zero, byteCount: 0)
+    var messageByteCount = 0
+    var checksum: UInt32 = 0
+
+    static var blank: Self { Self() }
+
+    mutating func code(_ coder: inout Coder) throws(CodingError) {
+      try coder.field(&piece.previous.term.raw)
+      try coder.field(&piece.previous.index.raw)
+      try coder.field(&piece.last.raw)
+      try coder.field(&piece.byteCount)
+      try coder.field(&messageByteCount)
+      try coder.fixed(&checksum)
+    }
+  }
+
+  var created: UInt64 = 0
+  var lines: [Line] = []
+
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&created)
+    try coder.field(&lines)
+  }
 }

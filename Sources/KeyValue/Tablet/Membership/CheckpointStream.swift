@@ -54,46 +54,6 @@ package struct CheckpointOffer: Sendable {
   package var files: [StoreFile]
   /// For a damaged replica that asked for it.
   var rebuild: RebuildTerms?
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(tablet.rawValue)
-    writer.writeFixed(source.rawValue)
-    writer.writeFixed(replica.raw)
-    writer.writeFixed(id)
-    writer.writeArray(files) { writer, file in
-      writer.write(file.name)
-      writer.writeCount(file.byteCount)
-    }
-    writer.writeOptional(rebuild) { $1.write(to: &$0) }
-    return writer.bytes
-  }
-
-  init(
-    tablet: TabletID, source: NodeID, replica: ReplicaID, id: UInt64, files: [StoreFile], rebuild: RebuildTerms?
-  ) {
-    self.tablet = tablet
-    self.source = source
-    self.replica = replica
-    self.id = id
-    self.files = files
-    self.rebuild = rebuild
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    tablet = TabletID(try reader.readVarint())
-    source = NodeID(try reader.readFixed())
-    replica = ReplicaID(try reader.readFixed())
-    id = try reader.readFixed()
-    files = try reader.readArray(minimumSize: 2) { reader throws(CodingError) in
-      let name = try reader.readString()
-      // A name becomes part of a path: nothing that leaves the directory.
-      guard !name.isEmpty, !name.hasPrefix("."), !name.contains("/") else { throw .malformed(what: "file name") }
-      return StoreFile(name: name, byteCount: Int(truncatingIfNeeded: min(try reader.readVarint(), 1 << 50)))
-    }
-    rebuild = try reader.readOptional { reader throws(CodingError) in try RebuildTerms(from: &reader) }
-  }
 }
 
 /// A request for a piece of a checkpoint's file. The transport guards it with a checksum.
@@ -103,36 +63,44 @@ package struct CheckpointChunkRequest: Sendable {
   package var checkpoint: UInt64
   package var file: String
   package var offset: UInt64
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(tablet.rawValue)
-    writer.writeFixed(replica.raw)
-    writer.writeFixed(checkpoint)
-    writer.write(file)
-    writer.writeVarint(offset)
-    return writer.bytes
-  }
-
-  init(tablet: TabletID, replica: ReplicaID, checkpoint: UInt64, file: String, offset: UInt64) {
-    self.checkpoint = checkpoint
-    self.tablet = tablet
-    self.replica = replica
-    self.file = file
-    self.offset = offset
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    tablet = TabletID(try reader.readVarint())
-    replica = ReplicaID(try reader.readFixed())
-    checkpoint = try reader.readFixed()
-    file = try reader.readString()
-    offset = try reader.readVarint()
-  }
 }
 
 /// Something went wrong while a checkpoint travelled. The leader tries again.
 package struct CheckpointError: Error, CustomStringConvertible {
   package var description: String
+}
+
+extension CheckpointOffer: Record {
+  package static var blank: Self {
+    Self(tablet: TabletID(0), source: NodeID(0), replica: ReplicaID(0), id: 0, files: [], rebuild: nil)
+  }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablet)
+    try coder.fixed(&source)
+    try coder.fixed(&replica.raw)
+    try coder.fixed(&id)
+    try coder.array(&files, blank: StoreFile(name: "", byteCount: 0), minimumSize: 2) {
+      coder, file throws(CodingError) in
+      try coder.field(&file.name)
+      // A name becomes part of a path: nothing that leaves the directory.
+      try coder.require(!file.name.isEmpty && !file.name.hasPrefix(".") && !file.name.contains("/"), "file name")
+      try coder.clamped(&file.byteCount, to: 1 << 50)
+    }
+    try coder.field(&rebuild)
+  }
+}
+
+extension CheckpointChunkRequest: Record {
+  package static var blank: Self {
+    Self(tablet: TabletID(0), replica: ReplicaID(0), checkpoint: 0, file: "", offset: 0)
+  }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablet)
+    try coder.fixed(&replica.raw)
+    try coder.fixed(&checkpoint)
+    try coder.field(&file)
+    try coder.field(&offset)
+  }
 }

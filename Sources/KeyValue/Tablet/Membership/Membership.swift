@@ -21,37 +21,6 @@ package struct MembershipRequest: Sendable {
     self.tablet = tablet
     self.change = change
   }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(tablet.rawValue)
-    writer.writeOptional(change) { writer, change in
-      let (tag, replicas): (UInt8, [UInt64]) =
-        switch change {
-        case .admit(let replica): (1, [replica])
-        case .dismiss(let replica): (2, [replica])
-        case .vote(let replicas): (3, replicas)
-        }
-      writer.write(tag)
-      writer.writeArray(replicas) { $0.writeVarint($1) }
-    }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    tablet = TabletID(try reader.readVarint())
-    change = try reader.readOptional { reader throws(CodingError) in
-      let tag = try reader.readByte()
-      let replicas = try reader.readArray { reader throws(CodingError) in try reader.readVarint() }
-      switch (tag, replicas.count) {
-      case (1, 1): return .admit(replicas[0])
-      case (2, 1): return .dismiss(replicas[0])
-      case (3, 1...): return .vote(replicas)
-      default: throw .malformed(what: "change of a membership")
-      }
-    }
-  }
 }
 
 /// The members of a tablet's group, as its leader has them in its log.
@@ -69,19 +38,46 @@ package struct Membership: Hashable, Sendable {
     self.caughtUp = caughtUp
     self.isSettled = isSettled
   }
+}
 
-  package func write(to writer: inout ByteWriter) {
-    for replicas in [voters, learners, caughtUp] { writer.writeArray(replicas.sorted()) { $0.writeVarint($1) } }
-    writer.write(isSettled)
+extension MembershipRequest: Record {
+  package static var blank: Self { Self(tablet: TabletID(0)) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablet)
+    try coder.field(&change)
   }
+}
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    func replicas(_ reader: inout ByteReader) throws(CodingError) -> Set<UInt64> {
-      Set(try reader.readArray { reader throws(CodingError) in try reader.readVarint() })
+extension MembershipRequest.Change: Record {
+  package static var blank: Self { .vote([]) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var (tag, replicas): (UInt8, [UInt64]) =
+      switch self {
+      case .admit(let replica): (1, [replica])
+      case .dismiss(let replica): (2, [replica])
+      case .vote(let replicas): (3, replicas)
+      }
+    try coder.field(&tag)
+    try coder.field(&replicas)
+    guard coder.isReading else { return }
+    switch (tag, replicas.count) {
+    case (1, 1): self = .admit(replicas[0])
+    case (2, 1): self = .dismiss(replicas[0])
+    case (3, 1...): self = .vote(replicas)
+    default: throw .malformed(what: "change of a membership")
     }
-    voters = try replicas(&reader)
-    learners = try replicas(&reader)
-    caughtUp = try replicas(&reader)
-    isSettled = try reader.readBool()
+  }
+}
+
+extension Membership: Record {
+  package static var blank: Self { Self(voters: [], learners: [], caughtUp: [], isSettled: false) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&voters)
+    try coder.field(&learners)
+    try coder.field(&caughtUp)
+    try coder.field(&isSettled)
   }
 }

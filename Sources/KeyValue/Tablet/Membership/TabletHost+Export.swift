@@ -21,27 +21,6 @@ package struct ExportRequest: Sendable {
   package init(tablet: TabletID, ranges: [KeyRange], since: HybridTime?, time: HybridTime) {
     (self.tablet, self.ranges, self.since, self.time) = (tablet, ranges, since, time)
   }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(tablet.rawValue)
-    writer.writeArray(ranges) { $0.write($1) }
-    writer.writeOptional(since) { $0.writeFixed($1.rawValue) }
-    writer.writeFixed(time.rawValue)
-    if hasFormerRows { writer.write(true) }
-    if hasFormerRows, let stepsFrom { writer.writeFixed(stepsFrom) }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    self.init(
-      tablet: TabletID(try reader.readVarint()),
-      ranges: try reader.readArray { reader throws(CodingError) in try reader.readKeyRange() },
-      since: try reader.readOptionalTime(), time: try reader.readTime())
-    hasFormerRows = reader.isAtEnd ? false : try reader.readBool()
-    if !reader.isAtEnd { stepsFrom = try reader.readFixed() as UInt32 }
-  }
 }
 
 package struct ExportAnswer: Sendable {
@@ -51,21 +30,6 @@ package struct ExportAnswer: Sendable {
   package var resume: [UInt8]?
   /// Whether it has the rows as of the time. That is so also where changes were asked for, and their history is gone.
   package var isWhole: Bool
-
-  func write(to writer: inout ByteWriter) {
-    writer.write(bytes)
-    writer.writeOptional(resume) { $0.write($1) }
-    writer.write(isWhole)
-  }
-}
-
-extension ExportAnswer {
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    self.init(
-      bytes: try reader.readBytes(),
-      resume: try reader.readOptional { reader throws(CodingError) in try reader.readBytes() },
-      isWhole: try reader.readBool())
-  }
 }
 
 extension TabletHost {
@@ -115,5 +79,32 @@ extension TabletHost {
       catalog.map.parts(of: $0) == [TabletMap.Part(range: $0, tablet: replica.id)]
     }
     return isHeld ? nil : .moved
+  }
+}
+
+extension ExportRequest: Record {
+  package static var blank: Self { Self(tablet: TabletID(0), ranges: [], since: nil, time: .zero) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablet)
+    try coder.field(&ranges)
+    try coder.field(&since)
+    try coder.field(&time)
+    guard coder.hasMore(if: hasFormerRows) else { return }
+    try coder.field(&hasFormerRows)
+    guard coder.hasMore(if: stepsFrom != nil) else { return }
+    var first = stepsFrom ?? 0
+    try coder.fixed(&first)
+    stepsFrom = first
+  }
+}
+
+extension ExportAnswer: Record {
+  package static var blank: Self { Self(bytes: [], resume: nil, isWhole: false) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&bytes)
+    try coder.field(&resume)
+    try coder.field(&isWhole)
   }
 }

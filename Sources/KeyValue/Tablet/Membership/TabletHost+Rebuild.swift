@@ -33,29 +33,17 @@ struct RebuildTerms: Sendable, Hashable {
   var horizon: UInt64
   /// An entry that was proposed after the damage was found.
   var barrier: LogIndex
+}
 
-  func write(to writer: inout ByteWriter) {
-    writer.writeFixed(token)
-    writer.writeVarint(term.raw)
-    writer.writeFixed(leader.raw)
-    writer.writeFixed(horizon)
-    writer.writeVarint(barrier.raw)
-  }
+extension RebuildTerms: Record {
+  static var blank: Self { Self(token: 0, term: .zero, leader: ReplicaID(0), horizon: 0, barrier: .zero) }
 
-  init(token: UInt64, term: Term, leader: ReplicaID, horizon: UInt64, barrier: LogIndex) {
-    self.token = token
-    self.term = term
-    self.leader = leader
-    self.horizon = horizon
-    self.barrier = barrier
-  }
-
-  init(from reader: inout ByteReader) throws(CodingError) {
-    token = try reader.readFixed()
-    term = Term(try reader.readVarint())
-    leader = ReplicaID(try reader.readFixed())
-    horizon = try reader.readFixed()
-    barrier = LogIndex(try reader.readVarint())
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.fixed(&token)
+    try coder.field(&term.raw)
+    try coder.fixed(&leader.raw)
+    try coder.fixed(&horizon)
+    try coder.field(&barrier.raw)
   }
 }
 
@@ -64,26 +52,15 @@ package struct RebuildRequest: Sendable {
   package var tablet: TabletID
   package var replica: ReplicaID
   package var token: UInt64
+}
 
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(tablet.rawValue)
-    writer.writeFixed(replica.raw)
-    writer.writeFixed(token)
-    return writer.bytes
-  }
+extension RebuildRequest: Record {
+  package static var blank: Self { Self(tablet: TabletID(0), replica: ReplicaID(0), token: 0) }
 
-  init(tablet: TabletID, replica: ReplicaID, token: UInt64) {
-    self.tablet = tablet
-    self.replica = replica
-    self.token = token
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    tablet = TabletID(try reader.readVarint())
-    replica = ReplicaID(try reader.readFixed())
-    token = try reader.readFixed()
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablet)
+    try coder.fixed(&replica.raw)
+    try coder.fixed(&token)
   }
 }
 

@@ -14,19 +14,14 @@ package struct WriteWatch: Sendable {
   package static let nanoseconds: UInt64 = 1_000_000_000
 
   package init(of tablets: [TabletID], since: HybridTime) { (self.tablets, self.since) = (tablets, since) }
+}
 
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeArray(tablets) { $0.writeVarint($1.rawValue) }
-    writer.writeFixed(since.rawValue)
-    return writer.bytes
-  }
+extension WriteWatch: Record {
+  package static var blank: Self { Self(of: [], since: .zero) }
 
-  init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    self.init(
-      of: try reader.readArray { reader throws(CodingError) in TabletID(try reader.readVarint()) },
-      since: try reader.readTime())
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablets)
+    try coder.field(&since)
   }
 }
 

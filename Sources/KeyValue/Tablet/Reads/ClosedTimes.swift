@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Raft
 
@@ -38,17 +37,5 @@ struct ClosedTimes {
     guard !isAsking else { return false }
     let known = newest.time.microseconds
     return known < time.microseconds + (now.microseconds - min(time, now).microseconds) / 2
-  }
-}
-
-extension Served {
-  package func write(to writer: inout ByteWriter) {
-    writer.writeFixed(time.rawValue)
-    writer.writeVarint(applied.raw)
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    let time = HybridTime(rawValue: try reader.readFixed())
-    self.init(time: time, applied: LogIndex(try reader.readVarint()))
   }
 }

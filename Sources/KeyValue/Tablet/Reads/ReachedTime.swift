@@ -17,21 +17,11 @@ package final class ReachedTime: Sendable {
   private let files: any FileSystem
   private let saved: Mutex<HybridTime>
 
-  private static let formatVersion = Format.reachedTime.version
-
   /// - Throws: `FileError`, `CodingError` where the file cannot be read.
   package init(directory: String, files: any FileSystem) throws {
     path = "\(directory)/reached-time"
     self.files = files
-    var time = HybridTime.zero
-    if files.exists(path) {
-      var reader = ByteReader(try files.read(path))
-      guard try reader.readByte() == Self.formatVersion else {
-        throw CodingError.malformed(what: "reached time version")
-      }
-      time = HybridTime(rawValue: try reader.readFixed())
-    }
-    saved = Mutex(time)
+    saved = Mutex(files.exists(path) ? try Content(decodingStartOf: files.read(path)).time : .zero)
   }
 
   /// What the file says, and what the log says.
@@ -43,10 +33,7 @@ package final class ReachedTime: Sendable {
   package func save(_ time: HybridTime) throws(FileError) {
     try saved.withLock { saved throws(FileError) in
       guard time > saved else { return }
-      var writer = ByteWriter()
-      writer.write(Self.formatVersion)
-      writer.writeFixed(time.rawValue)
-      try files.replace(path, with: writer.bytes)
+      try files.replace(path, with: Content(time: time).encoded())
       saved = time
     }
   }
@@ -62,5 +49,16 @@ extension RecoveredGroup {
       return last.time
     }
     return .zero
+  }
+}
+
+private struct Content: Record {
+  var time = HybridTime.zero
+
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.version(Format.reachedTime.version, of: "the reached time")
+    try coder.field(&time)
   }
 }

@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Schema
 import Traces
@@ -19,36 +18,6 @@ package struct SnapshotTimeRequest: Sendable {
 
   func isWithinTablet(in catalog: CatalogSnapshot) -> Bool {
     ranges.allSatisfy { catalog.map.parts(of: $0).allSatisfy { $0.tablet == tablet } }
-  }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 64)
-    writer.writeVarint(tablet.rawValue)
-    writer.write(KeySelection.ranges(ranges))
-    writer.write(waits)
-    return writer.bytes
-  }
-
-  /// The requests of one message, which follow each other.
-  package static func all(decoding bytes: [UInt8]) throws(CodingError) -> [SnapshotTimeRequest] {
-    var (reader, all) = (ByteReader(bytes), [SnapshotTimeRequest]())
-    repeat {
-      all.append(
-        SnapshotTimeRequest(
-          tablet: TabletID(try reader.readVarint()), ranges: try reader.readKeySelection().asRanges,
-          waits: try reader.readBool()))
-    } while !reader.isAtEnd
-    return all
-  }
-
-  package static func encoded(_ answer: TabletAnswer<HybridTime?>) -> [UInt8] {
-    answer.encoded { writer, time in writer.writeOptional(time) { $0.writeFixed($1.rawValue) } }
-  }
-
-  package static func answer(decoding bytes: [UInt8]) throws(CodingError) -> TabletAnswer<HybridTime?> {
-    try TabletAnswer(decoding: bytes) { reader throws(CodingError) in
-      try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
-    }
   }
 }
 

@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Storage
 
@@ -36,21 +35,4 @@ package struct SurrenderedRows: Hashable, Sendable {
   /// Whatever the tablet wrote, and every read that it served, is before this or at it.
   package var time: HybridTime
   package var historyCutoff: HybridTime
-}
-
-extension ByteWriter {
-  mutating func write(_ versions: [StoredVersion]) {
-    writeArray(versions) { writer, version in
-      writer.write(version.key)
-      writer.write(version.value)
-    }
-  }
-}
-
-extension ByteReader {
-  mutating func readStoredVersions() throws(CodingError) -> [StoredVersion] {
-    try readArray(minimumSize: 2) { reader throws(CodingError) in
-      StoredVersion(key: try reader.readBytes(), value: try reader.readBytes())
-    }
-  }
 }

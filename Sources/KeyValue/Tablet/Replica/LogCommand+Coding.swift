@@ -91,21 +91,21 @@ extension ByteReader {
     case 2:
       return .stage(
         StagedPiece(
-          transaction: try readTransactionID(), anchor: TabletID(try readVarint()),
+          transaction: try read(), anchor: TabletID(try readVarint()),
           documents: try readDocumentWrites(), locks: try readStagedLocks(), dropped: try readStatementRanges(),
           isLast: try readBool()))
     case 3: return .decide(try readDecision(), try readDocumentWrites())
     case 4:
       return .resolve(
-        try readTransactionID(), commitTime: try readOptionalTime(), count: try readNarrow())
+        try read(TransactionID.self), commitTime: try readOptionalTime(), count: try readNarrow())
     case 5:
       return .forget(
-        try readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() })
-    case 6: return .spill(try readTransactionID(), try PackedIntents(from: &self))
+        try readArray(minimumSize: 17) { reader throws(CodingError) in try reader.read(TransactionID.self) })
+    case 6: return .spill(try read(), try PackedIntents(from: &self))
     case 7:
       return .resolveSpilled(
-        try readTransactionID(), commitTime: try readOptionalTime(),
-        SpilledPart(range: try readKeyRange(), isLast: try readBool()))
+        try read(TransactionID.self), commitTime: try readOptionalTime(),
+        SpilledPart(range: try read(), isLast: try readBool()))
     case 8: return .split(try readCut(), transactions: nil)
     case 9: return .surrender(to: TabletID(try readVarint()))
     case 10: return .resume(TabletID(try readVarint()))
@@ -119,11 +119,11 @@ extension ByteReader {
     case 14:
       return .takeOver(
         TakenRows(versions: try readStoredVersions(), isLast: try readBool(), historyCutoff: try readTime()))
-    case 15: return .ingest(try SortedRun(from: &self))
+    case 15: return .ingest(try SortedRun(decoding: readBytes()))
     case 16:
       return .stage(
         StagedPiece(
-          transaction: try readTransactionID(), anchor: TabletID(try readVarint()),
+          transaction: try read(), anchor: TabletID(try readVarint()),
           documents: try readDocumentWrites(), locks: try readStagedLocks(), dropped: try readStatementRanges(),
           isLast: true, participants: try readTablets()))
     default: throw .malformed(what: "kind of a logged effect")
@@ -151,7 +151,67 @@ extension ByteReader {
 
   mutating func readDecision() throws(CodingError) -> Decision {
     Decision(
-      transaction: try readTransactionID(), commitTime: HybridTime(rawValue: try readFixed()),
+      transaction: try read(), commitTime: HybridTime(rawValue: try readFixed()),
       participants: try readArray { reader throws(CodingError) in TabletID(try reader.readVarint()) })
+  }
+}
+
+extension ByteWriter {
+  mutating func write(_ versions: [StoredVersion]) {
+    writeArray(versions) { writer, version in
+      writer.write(version.key)
+      writer.write(version.value)
+    }
+  }
+}
+
+extension ByteReader {
+  mutating func readStoredVersions() throws(CodingError) -> [StoredVersion] {
+    try readArray(minimumSize: 2) { reader throws(CodingError) in
+      StoredVersion(key: try reader.readBytes(), value: try reader.readBytes())
+    }
+  }
+}
+
+extension LogCommand {
+  private static let formatVersion = Format.logCommand.version
+}
+
+extension LogCommand {
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 64 + writes.reduce(0) { $0 + $1.approximateByteCount })
+    writer.write(Self.formatVersion)
+    writer.writeCount(writes.count)
+    for write in writes { write.write(to: &writer) }
+    return writer.bytes
+  }
+
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    guard (3...Self.formatVersion).contains(try reader.readByte()) else {
+      throw .malformed(what: "log command version")
+    }
+    writes = try reader.readArray(minimumSize: 20) { reader throws(CodingError) in try LoggedWrite(from: &reader) }
+    guard reader.isAtEnd else { throw .malformed(what: "log command length") }
+  }
+}
+
+extension LoggedWrite {
+  fileprivate func write(to writer: inout ByteWriter) {
+    writer.writeFixed(id.client)
+    writer.writeVarint(id.sequence)
+    writer.writeVarint(floor)
+    writer.writeFixed(time.rawValue)
+    writer.write(result)
+    writer.write(effect)
+  }
+
+  fileprivate init(from reader: inout ByteReader) throws(CodingError) {
+    let client: UInt64 = try reader.readFixed()
+    id = RequestID(client: client, sequence: try reader.readVarint())
+    floor = try reader.readVarint()
+    time = HybridTime(rawValue: try reader.readFixed())
+    result = try reader.readBytes()
+    effect = try reader.readLoggedEffect(at: time)
   }
 }

@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import MVCC
 import Schema
@@ -11,26 +10,7 @@ import Schema
 package struct LogCommand: Sendable {
   package var writes: [LoggedWrite]
 
-  private static let formatVersion = Format.logCommand.version
-
   package init(writes: [LoggedWrite]) { self.writes = writes }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 64 + writes.reduce(0) { $0 + $1.approximateByteCount })
-    writer.write(Self.formatVersion)
-    writer.writeCount(writes.count)
-    for write in writes { write.write(to: &writer) }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    guard (3...Self.formatVersion).contains(try reader.readByte()) else {
-      throw .malformed(what: "log command version")
-    }
-    writes = try reader.readArray(minimumSize: 20) { reader throws(CodingError) in try LoggedWrite(from: &reader) }
-    guard reader.isAtEnd else { throw .malformed(what: "log command length") }
-  }
 }
 
 /// One request's effect.
@@ -57,24 +37,6 @@ package struct LoggedWrite: Sendable {
   package static let nobody = RequestID(client: 0, sequence: 0)
 
   package var approximateByteCount: Int { 48 + result.count + effect.approximateByteCount }
-
-  fileprivate func write(to writer: inout ByteWriter) {
-    writer.writeFixed(id.client)
-    writer.writeVarint(id.sequence)
-    writer.writeVarint(floor)
-    writer.writeFixed(time.rawValue)
-    writer.write(result)
-    writer.write(effect)
-  }
-
-  fileprivate init(from reader: inout ByteReader) throws(CodingError) {
-    let client: UInt64 = try reader.readFixed()
-    id = RequestID(client: client, sequence: try reader.readVarint())
-    floor = try reader.readVarint()
-    time = HybridTime(rawValue: try reader.readFixed())
-    result = try reader.readBytes()
-    effect = try reader.readLoggedEffect(at: time)
-  }
 }
 
 /// What a record does to the tablet (see the module's page on transactions).

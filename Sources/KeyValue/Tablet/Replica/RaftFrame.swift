@@ -66,3 +66,15 @@ package enum RaftFrame {
     }
   }
 }
+
+extension Served {
+  package func write(to writer: inout ByteWriter) {
+    writer.writeFixed(time.rawValue)
+    writer.writeVarint(applied.raw)
+  }
+
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    let time = HybridTime(rawValue: try reader.readFixed())
+    self.init(time: time, applied: LogIndex(try reader.readVarint()))
+  }
+}

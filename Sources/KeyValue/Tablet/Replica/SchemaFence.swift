@@ -28,11 +28,8 @@ package struct SchemaFence: Sendable {
   private static let prefix: [UInt8] = [0, 0, 0, 0, 0x66]
 
   package var document: DocumentWrite {
-    var writer = ByteWriter()
-    writer.writeVarint(UInt64(version))
-    writer.writeOptional(owner) { $0.write($1) }
     let id = [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: relation.rawValue >> $0) }
-    return DocumentWrite(documentKey: Self.prefix + id, packedRow: writer.bytes)
+    return DocumentWrite(documentKey: Self.prefix + id, packedRow: CodedPair(version, owner).encoded())
   }
 
   /// The fence in a write of it; nil for any other write.
@@ -46,9 +43,9 @@ package struct SchemaFence: Sendable {
   private init(_ key: [UInt8], decoding row: [UInt8]) throws(CodingError) {
     guard key.count == Self.prefix.count + 4 else { throw .malformed(what: "key of a schema fence") }
     relation = TableID(key[Self.prefix.count...].reduce(0) { $0 << 8 | UInt32($1) })
-    var reader = ByteReader(row)
-    version = UInt32(clamping: try reader.readVarint())
-    owner = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionID() }
+    let fields = try CodedPair<UInt64, TransactionID?>(decodingStartOf: row)
+    version = UInt32(clamping: fields.first)
+    owner = fields.second
   }
 
   /// The greatest version written of each relation.
@@ -68,7 +65,6 @@ package struct SchemaFence: Sendable {
 }
 
 extension TabletReplica {
-
   /// Whether this node's catalog is as new as the tablet's log says that it must be.
   func isCurrent(_ relation: TableID, _ version: UInt32) -> Bool {
     requiredVersion(of: relation).map { version >= $0 } ?? false

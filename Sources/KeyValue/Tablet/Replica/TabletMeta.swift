@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Raft
 
@@ -30,7 +29,6 @@ package struct TabletMeta: Sendable {
 
   /// Where it lies in the `regular` family: table 0 is no table, and the key is shorter than any version's.
   package static let key: [UInt8] = [0, 0, 0, 0, 0x6d]
-  private static let formatVersion = Format.tabletMeta.version
 
   package init(
     position: LogPosition, time: HybridTime, configuration: Configuration, retries: RetryTable,
@@ -44,40 +42,5 @@ package struct TabletMeta: Sendable {
     self.time = time
     self.configuration = configuration
     self.retries = retries
-  }
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 256)
-    writer.write(Self.formatVersion)
-    writer.writeVarint(position.index.raw)
-    writer.writeVarint(position.term.raw)
-    writer.writeFixed(time.rawValue)
-    configuration.encode(into: &writer)
-    retries.write(to: &writer)
-    ledger.write(to: &writer)
-    writer.writeArray(cuts) { $0.write($1) }
-    writer.writeFixed(historyCutoff.rawValue)
-    writer.writeOptional(handedOver) { $0.write($1) }
-    return writer.bytes
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    let version = try reader.readByte()
-    guard (4...Self.formatVersion).contains(version) else { throw .malformed(what: "tablet meta version") }
-    let index = LogIndex(try reader.readVarint())
-    position = LogPosition(term: Term(try reader.readVarint()), index: index)
-    time = HybridTime(rawValue: try reader.readFixed())
-    configuration = try Configuration(from: &reader)
-    retries = try RetryTable(from: &reader)
-    ledger = try TransactionLedger(from: &reader)
-    cuts = try reader.readArray { reader throws(CodingError) in try reader.readCut() }
-    if version == 4 {
-      historyCutoff = time.impliedHistoryCutoff
-    } else {
-      historyCutoff = try reader.readTime()
-      handedOver = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
-    }
-    guard reader.isAtEnd else { throw .malformed(what: "tablet meta length") }
   }
 }

@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import Logging
 import Raft

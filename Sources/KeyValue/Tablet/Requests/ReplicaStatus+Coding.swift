@@ -1,40 +1,31 @@
 import Coding
 import Keys
 import Operations
+import PlacementRules
 import Schema
 
-extension ReplicaStatus {
-  package func write(to writer: inout ByteWriter) {
-    writer.writeVarint(tablet.rawValue)
-    writer.write(isLeader)
-    writer.writeFixed(leader?.rawValue ?? 0)
-    writer.writeVarint(term)
-    writer.writeVarint(commitIndex)
-    writer.writeVarint(appliedIndex)
-    writer.writeVarint(sizeBytes)
-    writer.writeArray(matchIndexes.sorted { $0.key < $1.key }) { writer, match in
-      writer.writeFixed(match.key.rawValue)
-      writer.writeVarint(match.value)
-    }
-    writer.writeOptional(copy) { $1.write(to: &$0) }
-    writer.write(load)
+extension ReplicaStatus: Record {
+  package static var blank: Self {
+    Self(
+      tablet: TabletID(0), isLeader: false, leader: nil, term: 0, commitIndex: 0, appliedIndex: 0, matchIndexes: [:],
+      sizeBytes: 0, copy: nil, load: TabletLoad())
   }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    tablet = TabletID(try reader.readVarint())
-    isLeader = try reader.readBool()
-    let leaderID: UInt32 = try reader.readFixed()
-    leader = leaderID == 0 ? nil : NodeID(leaderID)
-    term = try reader.readVarint()
-    commitIndex = try reader.readVarint()
-    appliedIndex = try reader.readVarint()
-    sizeBytes = try reader.readVarint()
-    matchIndexes = [:]
-    for _ in 0..<(try reader.readCount(minimumSize: 5)) {
-      let node = NodeID(try reader.readFixed())
-      matchIndexes[node] = try reader.readVarint()
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    var leaderNumber = leader?.rawValue ?? 0
+    try coder.field(&tablet)
+    try coder.field(&isLeader)
+    try coder.fixed(&leaderNumber)
+    leader = leaderNumber == 0 ? nil : NodeID(leaderNumber)
+    try coder.field(&term)
+    try coder.field(&commitIndex)
+    try coder.field(&appliedIndex)
+    try coder.field(&sizeBytes)
+    try coder.entries(&matchIndexes, blank: (NodeID(0), 0), minimumSize: 5) { coder, match throws(CodingError) in
+      try coder.fixed(&match.key)
+      try coder.field(&match.value)
     }
-    copy = try reader.readOptional { reader throws(CodingError) in try CopyProgress(from: &reader) }
-    load = try reader.readTabletLoad()
+    try coder.field(&copy)
+    try coder.field(&load)
   }
 }

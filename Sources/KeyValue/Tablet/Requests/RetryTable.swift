@@ -9,7 +9,7 @@ import Schema
 /// came with a later write of that client are forgotten. A gateway never retries below its own floor, so it holds as
 /// many entries as requests were in flight. The table is saved with each flush, and log entries behind it are replayed.
 package struct RetryTable: Sendable {
-  private struct Client {
+  struct Client {
     var floor: UInt64
     /// By sequence: the encoded result.
     var results: SmallDictionary<UInt64, [UInt8]>
@@ -17,7 +17,7 @@ package struct RetryTable: Sendable {
     var lastTime: HybridTime
   }
 
-  private var clients: [UInt64: Client] = [:]
+  private(set) var clients: [UInt64: Client] = [:]
 
   /// How long a silent client is remembered: far longer than any gateway retries one request.
   package static let clientLifetimeMicroseconds: UInt64 = 600_000_000
@@ -26,6 +26,8 @@ package struct RetryTable: Sendable {
   package static let refusal: [UInt8] = [0xff]
 
   package init() {}
+
+  init(clients: [UInt64: Client]) { self.clients = clients }
 
   package enum Lookup: Sendable {
     case new
@@ -66,8 +68,7 @@ package struct RetryTable: Sendable {
   package var answersWithRows: [RequestID] {
     clients.flatMap { id, client in
       client.results.compactMap { sequence, bytes -> RequestID? in
-        var reader = ByteReader(bytes)
-        guard let result = try? reader.readMutationResult(), reader.isAtEnd else { return nil }
+        guard let result = try? MutationResult(decoding: bytes) else { return nil }
         return result.returned.isEmpty && result.changes.isEmpty ? nil : RequestID(client: id, sequence: sequence)
       }
     }
@@ -81,33 +82,4 @@ package struct RetryTable: Sendable {
   }
 
   package var entryCount: Int { clients.values.reduce(0) { $0 + $1.results.count } }
-
-  /// In ascending order, so that equal tables have equal bytes on every replica.
-  package func write(to writer: inout ByteWriter) {
-    writer.writeCount(clients.count)
-    for (id, client) in clients.sorted(by: { $0.key < $1.key }) {
-      writer.writeFixed(id)
-      writer.writeVarint(client.floor)
-      writer.writeFixed(client.lastTime.rawValue)
-      writer.writeCount(client.results.count)
-      for (sequence, result) in client.results.sorted(by: { $0.key < $1.key }) {
-        writer.writeVarint(sequence)
-        writer.write(result)
-      }
-    }
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    for _ in 0..<(try reader.readCount(minimumSize: 18)) {
-      let id: UInt64 = try reader.readFixed()
-      let floor = try reader.readVarint()
-      let lastTime = HybridTime(rawValue: try reader.readFixed())
-      var results = SmallDictionary<UInt64, [UInt8]>()
-      for _ in 0..<(try reader.readCount(minimumSize: 2)) {
-        let sequence = try reader.readVarint()
-        results[sequence] = try reader.readBytes()
-      }
-      clients[id] = Client(floor: floor, results: results, lastTime: lastTime)
-    }
-  }
 }

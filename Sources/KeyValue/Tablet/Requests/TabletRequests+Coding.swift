@@ -72,7 +72,7 @@ extension MutateRequest {
         })
     case 6 where whole != nil, 7 where transaction != nil:
       var held = HeldKeys(
-        table: try reader.readTableID(), schemaVersion: try reader.readNarrow(),
+        table: try reader.read(), schemaVersion: try reader.readNarrow(),
         keys: try reader.readArray { reader throws(CodingError) in try reader.readBytes() },
         locking: try reader.readRowLocking())
       if kind == 7 { held.proxyRanges = try reader.readKeySelection().asRanges }
@@ -204,4 +204,151 @@ extension TabletAnswer {
     default: throw .malformed(what: "tablet answer")
     }
   }
+}
+
+extension RemoteLeaderRequest {
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 128)
+    writer.writeVarint(tablet.rawValue)
+    writer.writeFixed(planID.client)
+    writer.writeVarint(planID.sequence)
+    writer.writeOptional(plan) { $0.write($1) }
+    arguments.write(to: &writer)
+    writer.writeOptional(time) { $0.writeFixed($1.rawValue) }
+    writer.writeOptional(transaction) { $0.write($1) }
+    writer.write(listsKeys)
+    if let reach {
+      writer.writeVarint(reach.catalogVersion)
+      writer.writeArray(reach.transactions.sorted { $0.key < $1.key }) { writer, entry in
+        writer.writeVarint(entry.key.rawValue)
+        writer.write(entry.value)
+      }
+    }
+    return writer.bytes
+  }
+
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    tablet = TabletID(try reader.readVarint())
+    let client: UInt64 = try reader.readFixed()
+    planID = RequestID(client: client, sequence: try reader.readVarint())
+    plan = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
+    arguments = try PlanArguments(from: &reader)
+    time = try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
+    transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionReference() }
+    listsKeys = try reader.readBool()
+    if reader.isAtEnd { return }
+    let version = try reader.readVarint()
+    let transactions = try reader.readArray { reader throws(CodingError) in
+      (TabletID(try reader.readVarint()), try reader.readTransactionReference())
+    }
+    reach = LeaderRequest.Reach(catalogVersion: version, transactions: Dictionary(transactions) { first, _ in first })
+  }
+
+  /// - Parameter answer: nil as its value where the node does not have the plan.
+  package static func encoded(_ answer: TabletAnswer<LeaderAnswer?>) -> [UInt8] {
+    answer.encoded { writer, answer in
+      writer.writeOptional(answer) { writer, answer in
+        writer.writeFixed(answer.node.rawValue)
+        writer.write(answer.rows)
+        writer.writeOptional(answer.time) { $0.writeFixed($1.rawValue) }
+        writer.writeCount(answer.rowsRead)
+        writer.writeArray(answer.keys) { writer, read in
+          writer.writeVarint(UInt64(read.table.rawValue))
+          writer.write(read.selection)
+        }
+      }
+    }
+  }
+
+  package static func answer(decoding bytes: [UInt8]) throws(CodingError) -> TabletAnswer<LeaderAnswer?> {
+    try TabletAnswer(decoding: bytes) { reader throws(CodingError) in
+      try reader.readOptional { reader throws(CodingError) in
+        var answer = LeaderAnswer(node: NodeID(try reader.readFixed()))
+        answer.rows = try reader.readRows()
+        answer.time = try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
+        answer.rowsRead = Int(clamping: try reader.readVarint())
+        answer.keys = try reader.readArray(minimumSize: 3) { reader throws(CodingError) in
+          (try reader.read(TableID.self), try reader.readKeySelection())
+        }
+        return answer
+      }
+    }
+  }
+}
+
+extension SnapshotTimeRequest {
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 64)
+    writer.writeVarint(tablet.rawValue)
+    writer.write(KeySelection.ranges(ranges))
+    writer.write(waits)
+    return writer.bytes
+  }
+
+  /// The requests of one message, which follow each other.
+  package static func all(decoding bytes: [UInt8]) throws(CodingError) -> [SnapshotTimeRequest] {
+    var (reader, all) = (ByteReader(bytes), [SnapshotTimeRequest]())
+    repeat {
+      all.append(
+        SnapshotTimeRequest(
+          tablet: TabletID(try reader.readVarint()), ranges: try reader.readKeySelection().asRanges,
+          waits: try reader.readBool()))
+    } while !reader.isAtEnd
+    return all
+  }
+
+  package static func encoded(_ answer: TabletAnswer<HybridTime?>) -> [UInt8] {
+    answer.encoded { writer, time in writer.writeOptional(time) { $0.writeFixed($1.rawValue) } }
+  }
+
+  package static func answer(decoding bytes: [UInt8]) throws(CodingError) -> TabletAnswer<HybridTime?> {
+    try TabletAnswer(decoding: bytes) { reader throws(CodingError) in
+      try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
+    }
+  }
+}
+
+/// Requests for several tablets of one node in one message, and their answers in the same order.
+///
+/// Format: count · each request or answer, length-prefixed, as it would travel alone.
+package enum MessageBatch {
+  package static func encoded(_ requests: [TransactionRequest]) -> [UInt8] { joined(requests.map { $0.encoded() }) }
+
+  package static func stepAnswers(decoding bytes: [UInt8]) throws -> [TabletAnswer<TransactionAnswer>] {
+    try parts(of: bytes).map {
+      try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readTransactionAnswer() }
+    }
+  }
+
+  package static func joined(_ parts: [[UInt8]]) -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: parts.reduce(2) { $0 + $1.count + 2 })
+    writer.writeArray(parts) { $0.write($1) }
+    return writer.bytes
+  }
+
+  package static func parts(of bytes: [UInt8]) throws(CodingError) -> [[UInt8]] {
+    var reader = ByteReader(bytes)
+    return try reader.readArray(minimumSize: 2) { reader throws(CodingError) in try reader.readBytes() }
+  }
+}
+
+extension Ingestion {
+  func write(to writer: inout ByteWriter) {
+    writer.writeVarint(UInt64(relation.rawValue))
+    writer.writeVarint(UInt64(version))
+    writer.writeOptional(snapshot) { $0.writeFixed($1.rawValue) }
+    run.write(to: &writer)
+  }
+
+  init(from reader: inout ByteReader) throws(CodingError) {
+    self.init(
+      relation: try reader.read(), version: try reader.readNarrow(), snapshot: try reader.readOptionalTime(),
+      run: try SortedRun(decoding: reader.readBytes()))
+  }
+}
+
+extension TabletAnswer where Value: Coded {
+  package func encoded() -> [UInt8] { encoded { $1.write(to: &$0) } }
+  package init(decoding bytes: [UInt8]) throws(CodingError) { try self.init(decoding: bytes, Value.init(from:)) }
 }

@@ -19,9 +19,8 @@ package enum CommitResult {
   }
 
   static func time(decoding bytes: [UInt8]) -> HybridTime? {
-    var reader = ByteReader(bytes)
-    if bytes.count == 8 { return try? HybridTime(rawValue: reader.readFixed()) }
-    return (try? reader.readMutationResult()).flatMap(parts)?.time
+    if bytes.count == 8 { return try? HybridTime(decoding: bytes) }
+    return (try? MutationResult(decodingStartOf: bytes)).flatMap(parts)?.time
   }
 
   package static func parts(of result: MutationResult) -> (time: HybridTime, answer: [UInt8])? {

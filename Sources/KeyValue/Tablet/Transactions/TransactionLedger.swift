@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import MVCC
 import Mutants
@@ -36,6 +35,11 @@ package struct TransactionLedger: Sendable {
   private(set) var sharedCommits = SharedCommits()
 
   package init() {}
+
+  init(staged: [TransactionID: Staged], decisions: [TransactionID: Decision]) {
+    self.staged = staged
+    self.decisions = decisions
+  }
 
   package var isEmpty: Bool { staged.isEmpty && decisions.isEmpty }
 
@@ -217,59 +221,6 @@ package struct TransactionLedger: Sendable {
   }
 
   // MARK: Coding
-
-  /// In ascending order, so that equal ledgers have equal bytes on every replica.
-  package func write(to writer: inout ByteWriter) {
-    writer.writeCount(decisions.count)
-    for (_, decision) in decisions.sorted(by: { $0.key < $1.key }) { writer.write(decision) }
-    writer.writeCount(staged.count)
-    for (transaction, staged) in staged.sorted(by: { $0.key < $1.key }) {
-      writer.write(transaction)
-      // 0 without an anchor, 1 with one, 2 with participants as well.
-      writer.write(UInt8(staged.anchor == nil ? 0 : staged.participants.isEmpty ? 1 : 2))
-      if let anchor = staged.anchor { writer.writeVarint(anchor.rawValue) }
-      if !staged.participants.isEmpty { writer.write(staged.participants) }
-      writer.writeOptional(staged.prepareTime) { $0.writeFixed($1.rawValue) }
-      writer.write(Array(staged.documents))
-      writer.write(staged.locks)
-      writer.writeFixed(staged.since.rawValue)
-      writer.writeOptional(staged.spill) { writer, spill in
-        writer.write(spill.dropped)
-        writer.write(spill.range)
-        guard GroupID(startOf: spill.range.lower) != nil else { return }
-        writer.writeOptional(spill.side) { $0.write(KeyRange(lower: $1.lower, upper: $1.upper)) }
-      }
-    }
-  }
-
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    for _ in 0..<(try reader.readCount(minimumSize: 26)) {
-      let decision = try reader.readDecision()
-      decisions[decision.transaction] = decision
-    }
-    for _ in 0..<(try reader.readCount(minimumSize: 26)) {
-      let transaction = try reader.readTransactionID()
-      let form = try reader.readByte()
-      guard form <= 2 else { throw .malformed(what: "form of a staged transaction") }
-      let anchor = form == 0 ? nil : TabletID(try reader.readVarint())
-      let participants = form == 2 ? try reader.readTablets() : []
-      var one = Staged(
-        anchor: anchor, prepareTime: try reader.readOptionalTime(), documents: try reader.readDocumentWrites()[...],
-        locks: try reader.readStagedLocks(), since: HybridTime(rawValue: try reader.readFixed()),
-        participants: participants)
-      let mark = one.since
-      one.spill = try reader.readOptional { reader throws(CodingError) in
-        let dropped = try reader.readStatementRanges()
-        var spill = SpilledWrites(mark: mark, range: try reader.readKeyRange(), dropped: dropped)
-        guard GroupID(startOf: spill.range.lower) != nil else { return spill }
-        spill.side = try reader.readOptional { reader throws(CodingError) in
-          TabletSpan(lower: try reader.readBytes(), upper: try reader.readBytes())
-        }
-        return spill
-      }
-      staged[transaction] = one
-    }
-  }
 }
 
 extension TransactionLedger.Staged {

@@ -156,7 +156,7 @@ extension ByteWriter {
 
 extension ByteReader {
   mutating func readTransactionContext() throws(CodingError) -> TransactionContext {
-    let id = try readTransactionID()
+    let id = try read(TransactionID.self)
     guard let isolation = IsolationLevel(rawValue: try readByte()) else { throw .malformed(what: "isolation level") }
     var context = TransactionContext(
       id: id, isolation: isolation, readTime: try readOptionalTime(), statement: try readNarrow(),
@@ -179,7 +179,7 @@ extension ByteReader {
   mutating func readTime() throws(CodingError) -> HybridTime { HybridTime(rawValue: try readFixed()) }
 
   mutating func readTransactionReference() throws(CodingError) -> TransactionReference {
-    TransactionReference(id: try readTransactionID(), epoch: try readFixed())
+    TransactionReference(id: try read(), epoch: try readFixed())
   }
 
   mutating func readRowLocking() throws(CodingError) -> RowLocking {
@@ -212,7 +212,7 @@ extension ByteReader {
     case 6: return .resolve(commitTime: try readTime())
     case 7:
       return .forget(
-        try readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() })
+        try readArray(minimumSize: 17) { reader throws(CodingError) in try reader.read(TransactionID.self) })
     case 8: return .status
     case 9:
       let client: UInt64 = try readFixed()
@@ -281,7 +281,7 @@ extension ByteReader {
       locksRows: try readBool(), contenderCount: try readNarrow(),
       rest: try readOptional { reader throws(CodingError) in
         MutateAnswer.Rest(
-          ranges: try reader.readArray(minimumSize: 2) { reader throws(CodingError) in try reader.readKeyRange() },
+          ranges: try reader.readArray(minimumSize: 2) { reader throws(CodingError) in try reader.read(KeyRange.self) },
           time: HybridTime(rawValue: try reader.readFixed()))
       })
   }
@@ -301,30 +301,27 @@ extension TransactionRequest {
   package init(decoding bytes: [UInt8]) throws(CodingError) {
     var reader = ByteReader(bytes)
     tablet = TabletID(try reader.readVarint())
-    transaction = try reader.readTransactionID()
+    transaction = try reader.read()
     epoch = try reader.readFixed()
     step = try reader.readTransactionStep()
     knownSplit = try reader.readOptionalTablet()
   }
 }
 
-extension WaitReport {
-  package func write(to writer: inout ByteWriter) {
-    writer.write(waiting)
-    writer.writeVarint(UInt64(statement))
-    writer.writeArray(blockers) { $0.write($1) }
-    writer.writeArray(holders) { $0.write($1) }
-    writer.writeVarint(tablet.rawValue)
-    writer.writeVarint(UInt64(table.rawValue))
+extension WaitReport: Record {
+  package static var blank: Self {
+    Self(
+      waiting: TransactionID(start: .zero, client: 0, gateway: NodeID(0)), statement: 0, blockers: [], holders: [],
+      tablet: TabletID(0), table: TableID(0))
   }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
-    waiting = try reader.readTransactionID()
-    statement = try reader.readNarrow()
-    blockers = try reader.readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() }
-    holders = try reader.readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() }
-    tablet = TabletID(try reader.readVarint())
-    table = TableID(try reader.readNarrow())
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&waiting)
+    try coder.field(&statement)
+    try coder.field(&blockers, minimumSize: 17)
+    try coder.field(&holders, minimumSize: 17)
+    try coder.field(&tablet)
+    try coder.field(&table)
   }
 }
 

@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import MVCC
 import Operations
@@ -18,19 +17,6 @@ package struct Ingestion: Sendable {
     self.version = version
     self.snapshot = snapshot
     self.run = run
-  }
-
-  func write(to writer: inout ByteWriter) {
-    writer.writeVarint(UInt64(relation.rawValue))
-    writer.writeVarint(UInt64(version))
-    writer.writeOptional(snapshot) { $0.writeFixed($1.rawValue) }
-    run.write(to: &writer)
-  }
-
-  init(from reader: inout ByteReader) throws(CodingError) {
-    self.init(
-      relation: try reader.readTableID(), version: try reader.readNarrow(), snapshot: try reader.readOptionalTime(),
-      run: try SortedRun(from: &reader))
   }
 
   /// The answer has the positions of the skipped entries as one row, if there are any.

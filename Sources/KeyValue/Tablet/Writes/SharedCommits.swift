@@ -51,25 +51,22 @@ package struct SharedCommits: Sendable {
   }
 
   package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    for (tablet, spans) in spans.sorted(by: { $0.key < $1.key }) {
-      writer.writeVarint(tablet.rawValue)
-      writer.writeArray(spans) { writer, span in
-        for time in [span.lowerBound, span.upperBound] { writer.writeFixed(time.rawValue) }
-      }
-    }
-    return writer.bytes
+    spans.sorted { $0.key < $1.key }.flatMap { Line(tablet: $0.key, spans: $0.value).encoded() }
   }
 
   package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    while !reader.isAtEnd {
-      let tablet = TabletID(try reader.readVarint())
-      spans[tablet] = try reader.readArray(minimumSize: 16) { reader throws(CodingError) in
-        let (first, last) = (try reader.readTime(), try reader.readTime())
-        guard first <= last else { throw .malformed(what: "span of commit times") }
-        return first...last
-      }
-    }
+    for line in try Line.all(in: bytes) { spans[line.tablet] = line.spans }
+  }
+}
+
+private struct Line: Record {
+  var tablet = TabletID(0)
+  var spans: [ClosedRange<HybridTime>] = []
+
+  static var blank: Self { Self() }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&tablet)
+    try coder.field(&spans, minimumSize: 16)
   }
 }

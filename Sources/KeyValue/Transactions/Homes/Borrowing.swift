@@ -133,26 +133,17 @@ package struct ValuesRequest {
   var unused: [Int64]
   /// That of the loan.
   var catalogVersion: UInt64
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(number)
-    writer.writeVarint(UInt64(sequence.rawValue))
-    writer.writeCount(count)
-    writer.write(values: unused)
-    writer.writeVarint(catalogVersion)
-    return writer.bytes
-  }
 }
 
-extension ValuesRequest {
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    number = try reader.readVarint()
-    sequence = try reader.readTableID()
-    count = Int(try reader.readNarrow() as UInt16)
-    unused = try reader.readValues()
-    catalogVersion = try reader.readVarint()
+extension ValuesRequest: Record {
+  package static var blank: Self { Self(number: 0, sequence: TableID(0), count: 0, unused: [], catalogVersion: 0) }
+
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&number)
+    try coder.field(&sequence)
+    try coder.varint(&count, in: 0...Int(UInt16.max))
+    try coder.field(&unused)
+    try coder.field(&catalogVersion)
   }
 }
 

@@ -1,4 +1,3 @@
-import Coding
 import Keys
 import Operations
 import Schema
@@ -18,19 +17,19 @@ struct Footprint: Sendable {
   }
 
   /// A read of a serializable transaction.
-  private struct Read {
+  struct Read {
     var tablet: TabletID
     var whole: KeyRange
     var selection: KeySelection
   }
 
   /// The last one that the home has begun.
-  private let statement: UInt32
+  let statement: UInt32
   let parts: [Part]
-  private let written: [TableID: UInt32]
+  let written: [TableID: UInt32]
   let storages: [TableID: StorageID]
-  private let reads: [Read]
-  private let readPartitions: [TableID: Set<StorageID>]
+  let reads: [Read]
+  let readPartitions: [TableID: Set<StorageID>]
 
   init(of state: borrowing GatewayTransaction.State) {
     statement = state.statements.last
@@ -77,49 +76,5 @@ struct Footprint: Sendable {
     for read in reads { state.reads.add(read.selection, within: read.whole, in: read.tablet) }
     state.reads.add(partitions: readPartitions)
     return true
-  }
-
-  func write(to writer: inout ByteWriter) {
-    writer.writeVarint(UInt64(statement))
-    writer.writeArray(parts) { writer, part in
-      part.stake.write(to: &writer)
-      writer.writeArray(part.splits) { $0.writeVarint($1.rawValue) }
-      writer.writeCount(part.pendingBytes)
-      writer.write(part.locksRows)
-      writer.writeCount(part.contenderCount)
-      writer.writeByTable(part.relations) { $0.write($1) }
-    }
-    writer.writeByTable(written) { $0.writeVarint(UInt64($1)) }
-    writer.writeByTable(storages) { $0.write($1) }
-    writer.writeArray(reads) { writer, read in
-      writer.writeVarint(read.tablet.rawValue)
-      writer.write(read.whole)
-      writer.write(read.selection)
-    }
-    writer.writeByTable(readPartitions) { writer, storages in
-      writer.writeArray(storages.sorted()) { $0.write($1) }
-    }
-  }
-
-  init(from reader: inout ByteReader) throws(CodingError) {
-    statement = try reader.readNarrow()
-    parts = try reader.readArray { reader throws(CodingError) in
-      Part(
-        stake: try Loan.Stake(from: &reader),
-        splits: try reader.readArray { reader throws(CodingError) in TabletID(try reader.readVarint()) },
-        pendingBytes: try reader.readNarrow(), locksRows: try reader.readBool(),
-        contenderCount: try reader.readNarrow(),
-        relations: try reader.readByTable { reader throws(CodingError) in try reader.readBool() })
-    }
-    written = try reader.readByTable { reader throws(CodingError) in try reader.readNarrow() }
-    storages = try reader.readByTable { reader throws(CodingError) in try reader.readStorageID() }
-    reads = try reader.readArray { reader throws(CodingError) in
-      Read(
-        tablet: TabletID(try reader.readVarint()), whole: try reader.readKeyRange(),
-        selection: try reader.readKeySelection())
-    }
-    readPartitions = try reader.readByTable { reader throws(CodingError) in
-      Set(try reader.readArray { reader throws(CodingError) in try reader.readStorageID() })
-    }
   }
 }

@@ -39,7 +39,7 @@ final class HomeService: Sendable {
       return answer.encoded { $1.write(to: &$0) }
     }
     router.transport.handle(NodeService.homeValues.rawValue, on: router.loop) { _, bytes, _ in
-      let request = try ValuesRequest(decoding: bytes)
+      let request = try ValuesRequest(decodingStartOf: bytes)
       if self.isFirst(RequestID(client: router.ids.client, sequence: request.number)) {
         gateway.giveBack(request.unused[...], of: request.sequence, takenSince: request.catalogVersion)
       }

@@ -18,7 +18,7 @@ import WriteAheadLog
 /// Tells other nodes what this one has measured of itself, and collects the same from them.
 final class NodeMonitor: MonitorPlane {
   /// The first byte of a request. A step's length follows.
-  private enum Topic: UInt8 { case report, history, events, load, queues, schedules }
+  private enum Topic: UInt8, Coded { case report, history, events, load, queues, schedules }
 
   private let node: NodeCore
   private let sql: PostgresServer
@@ -41,40 +41,24 @@ final class NodeMonitor: MonitorPlane {
     (start, thread) = (node.runtime.clock.wallMicroseconds(), node.runtime.queries.first ?? node.runtime.loops[0])
     recentLoad = RecentLoad(of: sessions, clock: node.runtime.clock, loop: thread)
     node.transport.handle(NodeService.monitor.rawValue, on: node.runtime.loops[0]) { [self] _, bytes, _ in
-      var reader = ByteReader(bytes)
-      guard let topic = Topic(rawValue: try reader.readNarrow()) else { throw CodingError.malformed(what: "topic") }
-      let seconds = try reader.readVarint()
-      return try await thread.compute { await self.answer(topic, stepSeconds: seconds) }
+      let request = try CodedPair<Topic, UInt64>(decodingStartOf: bytes)
+      return try await thread.compute { await self.answer(request.first, stepSeconds: request.second) }
     }
   }
 
   var stepLengths: [UInt64] { ActivityHistory.stepLengths }
 
-  func reports() async -> [NodeReport] {
-    await collect(.report) { reader throws(CodingError) in try NodeReport(from: &reader) }
-  }
-
-  func history(stepSeconds: UInt64) async -> [ActivityStep] {
-    await collect(.history, stepSeconds: stepSeconds) { reader throws(CodingError) in try ActivityStep(from: &reader) }
-  }
-
-  func events() async -> [NodeEvent] {
-    await collect(.events) { reader throws(CodingError) in try NodeEvent(from: &reader) }
-  }
-
-  func queues() async -> [QueueReport] {
-    await collect(.queues) { reader throws(CodingError) in try QueueReport(from: &reader) }
-  }
+  func reports() async -> [NodeReport] { await collect(.report) }
+  func history(stepSeconds: UInt64) async -> [ActivityStep] { await collect(.history, stepSeconds: stepSeconds) }
+  func events() async -> [NodeEvent] { await collect(.events) }
+  func queues() async -> [QueueReport] { await collect(.queues) }
 
   func schedules() async -> [ScheduleReport] {
-    await collectLists(.schedules) { reader throws(CodingError) in try ScheduleReport.readAll(from: &reader) }
+    await answers(.schedules, as: ScheduleReports.self).flatMap(\.all)
   }
 
   func load() async -> [TableID: RelationLoad] {
-    let all = await collect(.load) { reader throws(CodingError) in
-      (TableID(try reader.readNarrow()), try RelationLoad(from: &reader))
-    }
-    return Dictionary(all, uniquingKeysWith: +)
+    await answers(.load, as: [TableID: RelationLoad].self).reduce([:]) { $0.merging($1, uniquingKeysWith: +) }
   }
 
   /// The leaders look at every relation for this. Readers share one measurement, and leave them a twentieth of the time at most.
@@ -95,38 +79,29 @@ final class NodeMonitor: MonitorPlane {
     return await measuring.value
   }
 
-  private func collect<Item: Sendable>(
-    _ topic: Topic, stepSeconds: UInt64 = 0, _ read: @escaping @Sendable (inout ByteReader) throws(CodingError) -> Item
-  ) async -> [Item] {
-    await collectLists(topic, stepSeconds: stepSeconds) { reader throws(CodingError) in try reader.readArray(read) }
+  private func collect<Item: Coded & Sendable>(_ topic: Topic, stepSeconds: UInt64 = 0) async -> [Item] {
+    Array(await answers(topic, stepSeconds: stepSeconds, as: [Item].self).joined())
   }
 
-  private func collectLists<Item: Sendable>(
-    _ topic: Topic, stepSeconds: UInt64 = 0,
-    _ read: @escaping @Sendable (inout ByteReader) throws(CodingError) -> [Item]
-  ) async -> [Item] {
-    var request = ByteWriter()
-    for number in [UInt64(topic.rawValue), stepSeconds] { request.writeVarint(number) }
-    let others = await node.gateway.askOthers(.monitor, request.bytes, read)
-    var own = ByteReader(await answer(topic, stepSeconds: stepSeconds))
-    return ((try? read(&own)) ?? []) + others.joined()
+  private func answers<Answer: Coded & Sendable>(_ topic: Topic, stepSeconds: UInt64 = 0, as _: Answer.Type) async
+    -> [Answer]
+  {
+    let others = await node.gateway.askOthers(.monitor, CodedPair(topic, stepSeconds).encoded()) {
+      try Answer(decodingStartOf: $0)
+    }
+    guard let own = try? Answer(decodingStartOf: await answer(topic, stepSeconds: stepSeconds)) else { return others }
+    return [own] + others
   }
 
   private func answer(_ topic: Topic, stepSeconds: UInt64) async -> [UInt8] {
-    var writer = ByteWriter()
     switch topic {
-    case .report: writer.writeArray([await report()]) { $1.write(to: &$0) }
-    case .history: writer.writeArray(activity.steps(of: stepSeconds)) { $1.write(to: &$0) }
-    case .events: writer.writeArray(recentEvents.all(of: node.configuration.node)) { $1.write(to: &$0) }
-    case .queues: writer.writeArray(node.queueReports) { $1.write(to: &$0) }
-    case .schedules: ScheduleReport.write(await upkeep.reports(), to: &writer)
-    case .load:
-      writer.writeArray(Array(recentLoad.rates)) { writer, relation in
-        writer.writeVarint(UInt64(relation.key.rawValue))
-        relation.value.write(to: &writer)
-      }
+    case .report: [await report()].encoded()
+    case .history: activity.steps(of: stepSeconds).encoded()
+    case .events: recentEvents.all(of: node.configuration.node).encoded()
+    case .queues: node.queueReports.encoded()
+    case .schedules: ScheduleReports(await upkeep.reports()).encoded()
+    case .load: recentLoad.rates.encoded()
     }
-    return writer.bytes
   }
 
   private func report() async -> NodeReport {

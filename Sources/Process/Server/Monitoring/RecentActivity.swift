@@ -26,12 +26,7 @@ final class RecentActivity: Sendable {
     self.statistics = statistics
     state = Mutex((Self.totals(of: node, statistics), ActivityHistory()))
     node.transport.handle(NodeService.recentActivity.rawValue, on: node.runtime.loops[0]) { _, _, _ in
-      var writer = ByteWriter()
-      writer.writeArray(self.lastHour) { writer, step in
-        writer.writeVarint(step.number)
-        step.counts.write(to: &writer)
-      }
-      return writer.bytes
+      self.lastHour.map { CodedPair($0.number, $0.counts) }.encoded()
     }
     scheduleSample()
   }
@@ -44,10 +39,8 @@ final class RecentActivity: Sendable {
 
   /// The last hour of all live nodes, added up, by the numbers of its steps.
   func ofCluster() async -> [UInt64: ActivityCounts] {
-    let others = await node.gateway.askOthers(.recentActivity) { reader throws(CodingError) in
-      try reader.readArray(minimumSize: 77) { reader throws(CodingError) in
-        (try reader.readVarint(), try ActivityCounts(from: &reader))
-      }
+    let others = await node.gateway.askOthers(.recentActivity) { bytes in
+      try [CodedPair<UInt64, ActivityCounts>](decodingStartOf: bytes, minimumSize: 77).map { ($0.first, $0.second) }
     }
     return Dictionary(lastHour.map { ($0.number, $0.counts) } + others.joined(), uniquingKeysWith: +)
   }

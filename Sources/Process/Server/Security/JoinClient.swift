@@ -34,7 +34,7 @@ package struct JoinClient {
   /// Saves the certificate that a token has brought.
   /// - Throws: `SecurityError` where the other side cannot be trusted; anything else where no node answers.
   package func ask(_ member: Address, on runtime: Runtime) async throws -> JoinAnswer {
-    let answer = try JoinAnswer(decoding: try await send(request.encoded, to: member, seconds: (5, 60), on: runtime))
+    let answer = try JoinAnswer(decoding: try await send(request.encoded(), to: member, seconds: (5, 60), on: runtime))
     if case .admitted(_, _, _, let certificate, let authorities) = answer, let directory, let key {
       let issued = try Certificate.read(pem: certificate, from: "the answer")
       try directory.save(issued, key, as: "node", authorities: authorities)

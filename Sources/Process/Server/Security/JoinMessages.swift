@@ -14,24 +14,17 @@ package struct JoinRequest: Hashable, Sendable {
     self.address = address
     self.wantedNumber = wantedNumber
   }
+}
 
-  package var encoded: [UInt8] {
-    var writer = ByteWriter()
-    writer.write(address)
-    writer.writeOptional(wantedNumber) { $0.writeFixed($1) }
-    writer.write(token)
-    writer.write(publicKey)
-    writer.writeArray(hosts) { $0.write($1) }
-    return writer.bytes
-  }
+extension JoinRequest: Record {
+  package static var blank: Self { Self(address: "", wantedNumber: nil) }
 
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    address = try reader.readString()
-    wantedNumber = try reader.readOptional { reader throws(CodingError) in try reader.readFixed() }
-    token = try reader.readBytes()
-    publicKey = try reader.readBytes()
-    hosts = try reader.readArray(minimumSize: 1) { reader throws(CodingError) in try reader.readString() }
+  package mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.field(&address)
+    try coder.optional(&wantedNumber, blank: 0) { coder, number throws(CodingError) in try coder.fixed(&number) }
+    try coder.field(&token)
+    try coder.field(&publicKey)
+    try coder.field(&hosts)
   }
 }
 

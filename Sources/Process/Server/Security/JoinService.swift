@@ -35,7 +35,7 @@ struct JoinService: Sendable {
   private func answer(join bytes: [UInt8], proof: PeerProof, from remote: Address) async -> JoinAnswer {
     let refusal: Refusal
     do {
-      return try await admit(try JoinRequest(decoding: bytes), proof: proof)
+      return try await admit(try JoinRequest(decodingStartOf: bytes), proof: proof)
     } catch let error as Refusal {
       refusal = error
     } catch let error as SQLError {
@@ -94,7 +94,7 @@ struct JoinService: Sendable {
     }
     guard node.readiness.isReady else { throw Refusal(reason: "the node is starting", mayPass: true) }
     let key = try Key.read(publicDER: request.publicKey)
-    try await change(.spendToken(token.id, by: Digest.sha256(request.encoded)))
+    try await change(.spendToken(token.id, by: Digest.sha256(request.encoded())))
     return (authority, key)
   }
 

@@ -13,22 +13,16 @@ struct LineageQuestion: Sendable {
   }
 
   var lineage: UInt64
-  private static let prefix = JoinRequest(address: "", wantedNumber: nil).encoded
+  private static let prefix = JoinRequest(address: "", wantedNumber: nil).encoded()
 
   init(lineage: UInt64) { self.lineage = lineage }
 
-  var encoded: [UInt8] {
-    var writer = ByteWriter()
-    writer.writeRaw(Self.prefix)
-    writer.writeFixed(lineage)
-    return writer.bytes
-  }
+  var encoded: [UInt8] { Self.prefix + FullWidth(lineage).encoded() }
 
   /// Nil for any other request.
   init?(decoding bytes: [UInt8]) {
     guard bytes.starts(with: Self.prefix) else { return nil }
-    var reader = ByteReader(bytes.dropFirst(Self.prefix.count))
-    guard let lineage = try? reader.readFixed(UInt64.self) else { return nil }
-    self.lineage = lineage
+    guard let field = try? FullWidth<UInt64>(decodingStartOf: Array(bytes[Self.prefix.count...])) else { return nil }
+    lineage = field.value
   }
 }

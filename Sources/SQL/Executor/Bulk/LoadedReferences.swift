@@ -105,9 +105,12 @@ final class LoadedReferences {
   }
 
   private func row(of values: [UInt8]) throws(SQLError) -> Row {
-    var reader = ByteReader(values)
     var row = Row(nulls: table.columns.count)
-    do { for position in positions { row[position] = try reader.readDatum() } } catch {
+    do throws(CodingError) {
+      let read = try Datum.all(in: values)
+      guard read.count == positions.count else { throw .truncated }
+      for (position, value) in zip(positions, read) { row[position] = value }
+    } catch {
       throw SQLError(.dataCorrupted, "a sorted key cannot be read: \(error)")
     }
     return row

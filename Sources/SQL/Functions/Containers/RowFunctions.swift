@@ -20,8 +20,8 @@ extension FunctionLibrary {
 private func folded(_ arguments: [Datum], _ context: EvaluationContext) throws(SQLError) -> Datum {
   var state = FoldState(try arguments.argument(1), isStrict: try arguments.argument(3).boolean())
   guard case .array(let inputs) = try arguments.argument(0) else { return state.value }
-  var reader = ByteReader(try arguments.argument(2).byteArray())
-  guard let coded = try? reader.readExpression() else { throw Datum.mismatch("step of an aggregate") }
+  let bytes = try arguments.argument(2).byteArray()
+  guard let coded = try? Expression(decodingStartOf: bytes) else { throw Datum.mismatch("step of an aggregate") }
   let step = CompiledExpression(coded)
   for input in inputs.elements {
     if context.isCanceled?() == true { throw SQLError(.queryCanceled, "canceling statement due to user request") }

@@ -34,11 +34,11 @@ struct Construction {
     let radius: Double
   }
 
-  let operation: Operation
-  let numbers: [Double]
+  var operation: Operation
+  var numbers: [Double]
   /// As `GEOS.bytes(of:in:)` gives them.
-  let operands: [[UInt8]]
-  let wantsZ: Bool
+  var operands: [[UInt8]]
+  var wantsZ: Bool
 
   /// Calls GEOS in this process.
   func perform(_ context: EvaluationContext) throws -> Product {
@@ -100,27 +100,18 @@ struct Construction {
 
 // A node and its helper are the same program, so these messages have no version.
 
+extension Construction: Record {
+  static var blank: Self { Self(operation: .intersection, numbers: [], operands: [], wantsZ: false) }
+
+  mutating func code(_ coder: inout Coder) throws(CodingError) {
+    try coder.byte(&operation)
+    try coder.field(&numbers)
+    try coder.field(&operands)
+    try coder.field(&wantsZ)
+  }
+}
+
 extension Construction {
-  var message: [UInt8] {
-    var writer = ByteWriter()
-    writer.write(operation.rawValue)
-    writer.writeArray(numbers) { $0.write($1) }
-    writer.writeArray(operands) { $0.write($1) }
-    writer.write(wantsZ)
-    return writer.bytes
-  }
-
-  init(message: [UInt8]) throws {
-    var reader = ByteReader(message)
-    guard let operation = Operation(rawValue: try reader.readByte()) else {
-      throw SQLError.spatial("the helper knows no such operation")
-    }
-    self.operation = operation
-    numbers = try (0..<reader.readCount()).map { _ in try reader.readDouble() }
-    operands = try (0..<reader.readCount()).map { _ in try reader.readBytes() }
-    wantsZ = try reader.readBool()
-  }
-
   /// The product, or the error.
   func answer() -> [UInt8] {
     var writer = ByteWriter()
@@ -141,11 +132,13 @@ extension Construction {
 extension Construction.Product {
   /// - Throws: the error that the answer has.
   init(answer: [UInt8]) throws {
-    var reader = ByteReader(answer)
-    guard try reader.readBool() else {
-      throw try SQLError(reader.readBool() ? .outOfMemory : .internalError, reader.readString())
+    let fields = Array(answer.dropFirst())
+    guard try Bool(decodingStartOf: answer) else {
+      let failure = try CodedPair<Bool, String>(decodingStartOf: fields)
+      throw SQLError(failure.first ? .outOfMemory : .internalError, failure.second)
     }
-    radius = try reader.readDouble()
-    wkb = try reader.readBytes()
+    let product = try CodedPair<Double, [UInt8]>(decodingStartOf: fields)
+    radius = product.first
+    wkb = product.second
   }
 }

@@ -33,7 +33,7 @@ package enum ShapeHelper {
     func leave() throws { if errno == EAGAIN { throw HelperSocket.Closed(hasLeftInput: false) } }
     do {
       while true {
-        let construction = try Construction(message: socket.receive(reserving: { _ in }, waiting: leave))
+        let construction = try Construction(decodingStartOf: socket.receive(reserving: { _ in }, waiting: leave))
         try socket.send(construction.answer()) {}
       }
     } catch {}
@@ -43,7 +43,7 @@ package enum ShapeHelper {
     -> Construction.Product
   {
     guard let memoryBytesMax = pool.withLock({ $0.memoryBytesMax }) else { return try construction.perform(context) }
-    let message = construction.message
+    let message = construction.encoded()
     while true {
       let idle = pool.withLock { $0.idle.popLast() }
       let helper = try idle ?? HelperProcess(memoryBytesMax: memoryBytesMax)
