@@ -62,13 +62,6 @@ public struct Coder {
     try require(range.contains(value), "integer")
   }
 
-  /// An integer in zigzag form, whatever its type.
-  @inlinable public mutating func signed<Value: FixedWidthInteger>(_ value: inout Value) throws(CodingError) {
-    guard isReading else { return writer.writeSigned(Int64(value)) }
-    guard let read = Value(exactly: try reader.readSigned()) else { throw .malformed(what: "integer") }
-    value = read
-  }
-
   /// An integer in its full width.
   @inlinable public mutating func fixed<Value: FixedWidthInteger>(_ value: inout Value) throws(CodingError) {
     if isReading { value = try reader.readFixed() } else { writer.writeFixed(value) }

@@ -1,3 +1,4 @@
+import CatalogChanges
 import Coding
 import Keys
 import Schema
@@ -101,7 +102,7 @@ extension CatalogChangeRequest {
     switch try reader.readByte() {
     case 1:
       action = .change(
-        try reader.readCatalogChange(),
+        try reader.read(CatalogChange.self),
         owner: try reader.readOptional { reader throws(CodingError) in
           Owner(transaction: try reader.read(), statement: try reader.readNarrow())
         })
@@ -128,7 +129,7 @@ extension CatalogChangeOutcome: Coded {
   }
 
   package init(from reader: inout ByteReader) throws(CodingError) {
-    result = try reader.readCatalogChangeResult()
+    result = try reader.read(CatalogChangeResult.self)
     version = try reader.readVarint()
     blocker = try reader.readOptional { reader throws(CodingError) in
       Blocker(transaction: try reader.read(), table: TableID(try reader.readNarrow()))

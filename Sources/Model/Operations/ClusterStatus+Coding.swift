@@ -70,11 +70,7 @@ extension TabletLoad: Record {
     try coder.field(&busyPercent)
     try coder.field(&isOverloaded)
     try coder.field(&isRegional)
-    try coder.optional(&mainOrigin, blank: NodeID(0)) { coder, node throws(CodingError) in
-      var number = node.rawValue
-      try coder.fixed(&number)
-      node = NodeID(number)
-    }
+    try coder.optional(&mainOrigin, blank: NodeID(0)) { coder, node throws(CodingError) in try coder.fixed(&node) }
     try coder.field(&splitKey)
   }
 }
