@@ -155,10 +155,10 @@ let modules: [Target] = [
   module("Base/Runtime", ["CHeap", "CTasks", "Mutants", nio, nioPosix, logging, deque, heap]),
   module("Base/Scheduling", ["Runtime", deque]),
   module("Base/Traces"),
-  module("Base/Passwords", ["COpenSSL"]),
-  module("Base/Security", ["CLibSSL", "Encodings", "Passwords", "Runtime", nio, logging]),
+  module("Base/Crypto", ["COpenSSL"]),
+  module("Base/Security", ["CLibSSL", "Encodings", "Crypto", "Runtime", nio, logging]),
   module("Base/HTTPClient", ["CCurl"], settings: cold),
-  module("Base/Tokens", ["CLibSSL", "HTTPClient", "Passwords", "Runtime", "Security", "Values"], settings: compact),
+  module("Base/Tokens", ["CLibSSL", "HTTPClient", "Crypto", "Runtime", "Security", "Values"], settings: compact),
 
   // Model: expressions, and the descriptions of tables and placement that all layers share.
   module("Model/PlacementRules", ["Keys", "Values"], settings: compact),
@@ -205,7 +205,7 @@ let modules: [Target] = [
     ["Batches", "Coding", "Expressions", "Keys", "MVCC", "Operations", "Schema", "Storage", "Tablet", "Values"]),
   module(
     "KeyValue/Encryption",
-    ["COpenSSL", "Coding", "Encodings", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging],
+    ["COpenSSL", "Coding", "Encodings", "Crypto", "Runtime", "Security", "Storage", "WriteAheadLog", logging],
     settings: compact),
   module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Operations", "Schema", "Values"]),
 
@@ -256,12 +256,12 @@ let modules: [Target] = [
     "SQL/Definitions",
     [
       "Batches", "Binder", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC",
-      "Mutants", "Operations", "Passwords", "PlacementRules", "Plan", "Runtime", "Schema", "SessionRegistry",
+      "Mutants", "Operations", "Crypto", "PlacementRules", "Plan", "Runtime", "Schema", "SessionRegistry",
       "SessionState", "Syntax", "SystemCatalog", "Values", "VectorIndex",
     ], settings: cold),
   module("SQL/Routing", ["Plan", "Schema"]),
   module(
-    "SQL/SQL",
+    "SQL/Sessions",
     [
       "Binder", "CatalogChanges", "Coding", "Definitions", "Encodings", "Executor", "Explain", "Expressions",
       "KeyValueLayer", "Keys", "MVCC", "Mutants", "Operations", "Optimizer", "Plan", "Routing", "Runtime", "Scheduling",
@@ -280,10 +280,10 @@ let modules: [Target] = [
       "Runtime", "Scheduling", "Schema", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog",
       logging,
     ], settings: compact),
-  module("Cluster/S3Client", ["COpenSSL", "Encodings", "HTTPClient", "Passwords"], settings: cold),
+  module("Cluster/S3Client", ["COpenSSL", "Encodings", "HTTPClient", "Crypto"], settings: cold),
   module(
     "Cluster/BackupFiles",
-    ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values"]),
+    ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Crypto", "Runtime", "S3Client", "Schema", "Values"]),
   module(
     "Cluster/Backups",
     [
@@ -303,26 +303,26 @@ let modules: [Target] = [
     "Cluster/Changes",
     [
       "Binder", "Catalog", "CatalogChanges", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node",
-      "Operations", "PlacementRules", "Plan", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState",
+      "Operations", "PlacementRules", "Plan", "Runtime", "Sessions", "Schema", "SessionRegistry", "SessionState",
       "SystemCatalog", "Tablet", "Transactions", "Values", logging,
     ], settings: compact),
   module(
     "Cluster/Upkeep",
     [
-      "Keys", "Node", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState", "Tablet", "Transactions", "Values",
+      "Keys", "Node", "Runtime", "Sessions", "Schema", "SessionRegistry", "SessionState", "Tablet", "Transactions", "Values",
     ],
     settings: cold),
   module(
     "Cluster/Cron",
     [
-      "Keys", "Node", "Operations", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState", "Transactions",
+      "Keys", "Node", "Operations", "Runtime", "Sessions", "Schema", "SessionRegistry", "SessionState", "Transactions",
       "Upkeep", "Values",
     ],
     settings: cold),
   module(
     "Cluster/RowExpiry",
     [
-      "Keys", "Node", "Runtime", "SQL", "Scheduling", "Schema", "SessionRegistry", "SessionState", "Transactions",
+      "Keys", "Node", "Runtime", "Sessions", "Scheduling", "Schema", "SessionRegistry", "SessionState", "Transactions",
       "Upkeep", "Values",
     ],
     settings: cold),
@@ -331,7 +331,7 @@ let modules: [Target] = [
   module(
     "Fronts/PostgresWire",
     [
-      "Encodings", "Mutants", "Operations", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionRegistry",
+      "Encodings", "Mutants", "Operations", "Crypto", "Runtime", "Sessions", "Schema", "Security", "SessionRegistry",
       "SessionState", "Tokens", "Values", nio, nioPosix, logging,
     ]),
   module(
@@ -342,26 +342,26 @@ let modules: [Target] = [
     "Fronts/WebAPI",
     [
       "Binder", "Changes", "Executor", "Expressions", "Keys", "Node", "Operations", "PostgresWire", "RestQueries",
-      "Runtime", "SQL", "Schema", "Security", "SessionRegistry", "SessionState", "Tokens", "Transactions", "Values",
+      "Runtime", "Sessions", "Schema", "Security", "SessionRegistry", "SessionState", "Tokens", "Transactions", "Values",
       nio, nioHTTP, nioWebSocket, deque,
     ], settings: compact),
   module("Fronts/RedisFiles", settings: compact),
   module(
-    "Fronts/RedisWire",
+    "Fronts/RedisServer",
     [
       "CFloatText", "CLua", "COpenSSL", "CXXHash", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node",
-      "Operations", "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "SessionRegistry",
+      "Operations", "Crypto", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "SessionRegistry",
       "Tablet", "Traces", "Transactions", "Transport", "Values", nio, nioPosix, deque, heap,
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module(
-    "Fronts/RedisImport", ["Passwords", "RedisClient", "RedisFiles", "RedisWire", "Security", nio], settings: cold),
+    "Fronts/RedisImport", ["Crypto", "RedisClient", "RedisFiles", "RedisServer", "Security", nio], settings: cold),
   module("Fronts/PostgresClient", ["CLibPQ", "Encodings"]),
   module("Fronts/SQLShell", ["CEditLine", "Encodings", "Mutants", "PostgresClient"], settings: compact),
   module(
     "Fronts/Subscriptions",
     [
-      "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema", "SessionRegistry",
+      "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "Sessions", "Schema", "SessionRegistry",
       "SessionState", "Tablet", "Transactions", "Values", logging,
     ], settings: compact),
 
@@ -369,21 +369,21 @@ let modules: [Target] = [
   module("Process/TraceExport", ["Coding", "HTTPClient", "Runtime", "Traces", logging]),
   module(
     "Process/Console",
-    ["CConsoleFiles", "Keys", "Operations", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "Values"],
+    ["CConsoleFiles", "Keys", "Operations", "Runtime", "Sessions", "Schema", "SessionState", "Syntax", "Values"],
     exclude: ["Web"], settings: cold),
   module(
     "Process/Server",
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Coding", "Console", "Cron", "Encryption",
-      "Executor", "Histograms", "Keys", "Mutants", "Node", "Operations", "Passwords", "PlacementRules", "PostgresWire",
-      "RedisWire", "RowExpiry", "Runtime", "SQL", "Scheduling", "Schema", "Security", "SessionRegistry", "SessionState",
+      "Executor", "Histograms", "Keys", "Mutants", "Node", "Operations", "Crypto", "PlacementRules", "PostgresWire",
+      "RedisServer", "RowExpiry", "Runtime", "Sessions", "Scheduling", "Schema", "Security", "SessionRegistry", "SessionState",
       "Standby", "Storage", "Subscriptions", "Tablet", "Tokens", "TraceExport", "Traces", "Transactions", "Transport",
       "Upkeep", "Values", "WebAPI", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
     ], settings: cold),
   module(
     "Process/Operator",
     [
-      "Encryption", "HTTPClient", "Keys", "Passwords", "PlacementRules", "PostgresClient", "Runtime", "Security",
+      "Encryption", "HTTPClient", "Keys", "Crypto", "PlacementRules", "PostgresClient", "Runtime", "Security",
       "Values",
     ],
     settings: cold),
@@ -395,12 +395,12 @@ let modules: [Target] = [
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Checkers", "Coding", "Cron", "RowExpiry",
       "Upkeep", "Executor", "Keys",
-      "Node", "Operations", "Raft", "RedisWire", "Runtime", "SQL", "Scheduling", "Schema", "SessionState", "Standby",
+      "Node", "Operations", "Raft", "RedisServer", "Runtime", "Sessions", "Scheduling", "Schema", "SessionState", "Standby",
       "Storage",
       "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ], settings: compact),
   module(
-    "Verification/UserScripts", ["Node", "Runtime", "SQL", "SQLShell", "Simulation", "CatalogChanges", "Values"],
+    "Verification/UserScripts", ["Node", "Runtime", "Sessions", "SQLShell", "Simulation", "CatalogChanges", "Values"],
     settings: cold),
   module(
     "Verification/LiveWorkloads", ["Checkers", "Encodings", "HTTPClient", "PostgresClient", "RedisClient", yams],
@@ -426,7 +426,7 @@ let suites: [Target] = [
   suite("Base/RuntimeTests", ["Runtime"]),
   suite("Base/SchedulingTests", ["Runtime", "Scheduling"]),
   suite("Base/TracesTests", ["Traces"]),
-  suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
+  suite("Base/SecurityTests", ["Crypto", "Runtime", "Security", "TestSupport", nio]),
   suite("Base/TokensTests", ["Runtime", "Security", "TestSupport", "Tokens", "Values"]),
   suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
   suite("Model/ExpressionsTests", ["Batches", "CHeap", "Coding", "Expressions", "Functions", "TestSupport", "Values"]),
@@ -471,30 +471,30 @@ let suites: [Target] = [
     "SQL/SQLTests",
     [
       "Binder", "Catalog", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "Operations",
-      "Optimizer", "Passwords", "Plan", "Runtime", "SQL", "Schema", "SessionRegistry", "SessionState", "Syntax",
+      "Optimizer", "Crypto", "Plan", "Runtime", "Sessions", "Schema", "SessionRegistry", "SessionState", "Syntax",
       "TestSupport", "Transactions", "Values",
     ], exclude: ["Rules", "Scripts"]),
   suite(
     "Fronts/PostgresWireTests",
     [
-      "Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionRegistry", "SessionState", "Values", nio,
+      "Crypto", "PostgresWire", "Runtime", "Sessions", "Security", "SessionRegistry", "SessionState", "Values", nio,
       nioPosix,
     ]),
   suite("Fronts/RestQueriesTests", ["Keys", "RestQueries", "Schema", "SessionState", "TestSupport", "Values"]),
   suite("Fronts/RedisFilesTests", ["RedisFiles", "TestSupport"], exclude: ["Samples"]),
-  suite("Fronts/RedisWireTests", ["CLua", "RedisWire", "Tablet", "TestSupport", nio]),
+  suite("Fronts/RedisServerTests", ["CLua", "RedisServer", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Fronts/SubscriptionsTests", ["Keys", "Schema", "Subscriptions", "TestSupport", "Values"]),
   suite(
     "Process/ServerTests",
     ["Histograms", "Keys", "PlacementRules", "Runtime", "Server", "SessionRegistry", "SessionState"]),
-  suite("Process/OperatorTests", ["Operator", "Passwords", "PlacementRules", "TestSupport"]),
+  suite("Process/OperatorTests", ["Operator", "Crypto", "PlacementRules", "TestSupport"]),
   suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(
     "Verification/SimulationTests",
     [
       "BackupFiles", "Backups", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node",
-      "Operations", "RedisWire", "Runtime", "Scheduling", "Schema", "SessionRegistry", "SessionState", "Simulation",
+      "Operations", "RedisServer", "Runtime", "Scheduling", "Schema", "SessionRegistry", "SessionState", "Simulation",
       "Tablet", "TestSupport", "Traces", "Transport", "Values", logging,
     ]),
   suite("Verification/UserScriptsTests", ["Simulation", "UserScripts"]),
@@ -510,7 +510,7 @@ let suites: [Target] = [
     [
       "BackupFiles", "Backups", "Batches", "Catalog", "CatalogChanges", "Coding", "Definitions", "Encryption",
       "Executor", "Expressions", "Histograms", "Keys", "MVCC", "Node", "Operations", "Plan", "Raft", "RedisFiles",
-      "RedisWire", "Runtime", "SQL", "Schema", "Server", "SessionRegistry", "SessionState", "Storage", "Tablet",
+      "RedisServer", "Runtime", "Sessions", "Schema", "Server", "SessionRegistry", "SessionState", "Storage", "Tablet",
       "Traces", "Transactions", "Transport", "Values", "VectorIndex", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),
   suite("Product/RepositoryTests"),

@@ -61,7 +61,7 @@ package struct ClientEncoding: Hashable, Sendable {
   /// - Returns: also the bytes of that character.
   package func beginningToUTF8(_ bytes: [UInt8]) throws(Untranslatable) -> (converted: [UInt8], rest: [UInt8]) {
     guard isMultibyte else { return (try toUTF8(bytes), []) }
-    let outcome = Conversion(bytes, from: Self.known[index].iconvName, to: "UTF-8")
+    let outcome = IconvRun(bytes, from: Self.known[index].iconvName, to: "UTF-8")
     guard outcome.rest.isEmpty || outcome.endsInCharacter else {
       throw Untranslatable(bytes: Array(outcome.rest.prefix(2)), source: self, target: .utf8, isInvalid: true)
     }
@@ -72,7 +72,7 @@ package struct ClientEncoding: Hashable, Sendable {
   package func fromUTF8(_ bytes: some Collection<UInt8>) throws(Untranslatable) -> [UInt8] {
     guard converts else { return Array(bytes) }
     if isMultibyte {
-      let outcome = Conversion(Array(bytes), from: "UTF-8", to: Self.known[index].iconvName)
+      let outcome = IconvRun(Array(bytes), from: "UTF-8", to: Self.known[index].iconvName)
       guard let lacking = String(decoding: outcome.rest.prefix(4), as: UTF8.self).unicodeScalars.first else {
         return outcome.converted
       }

@@ -1,4 +1,4 @@
-import Passwords
+import Crypto
 import Runtime
 
 /// Where a secure node finds its certificates, rules and first password.

@@ -1,5 +1,5 @@
+import Crypto
 import Logging
-import Passwords
 import Runtime
 import Synchronization
 

@@ -1,4 +1,4 @@
-import Passwords
+import Crypto
 
 /// The Base64 of tokens and their keys: safe in URLs, and without padding (RFC 7515, section 2).
 enum Base64URL {

@@ -54,7 +54,7 @@ package final class Token: Sendable {
 
   /// Makes a token with the first shared secret of a file.
   package static func sign(_ claims: JSONValue, withSecretIn path: String) throws(SecurityError) -> String {
-    let source = KeySource(location: path)
+    let source = TokenKeySource(location: path)
     guard !source.isRemote, let key = try source.keys(in: source.read(authorities: nil)).first(where: \.isSecret) else {
       throw SecurityError("\(path) is no file with a shared secret")
     }

@@ -1,5 +1,5 @@
 import CLibSSL
-import Passwords
+import Crypto
 
 /// A key that checks the signatures of one algorithm. A token cannot choose another algorithm for it.
 struct TokenKey: Sendable {

@@ -49,7 +49,7 @@ package final class TokenVerifier: Sendable {
     self.clock = clock
     state = Mutex(State(sources: settings.keys.map { _ in Source() }))
     for (place, location) in settings.keys.enumerated() {
-      guard !KeySource(location: location).isRemote else {
+      guard !TokenKeySource(location: location).isRemote else {
         guard location.hasPrefix("https://") else { throw SecurityError("\(location): keys have to come by HTTPS") }
         try requirePinning(for: location)
         continue
@@ -127,7 +127,7 @@ package final class TokenVerifier: Sendable {
     let (sources, hasMissedKey) = state.withLock { ($0.sources, $0.hasMissedKey) }
     var problems: [SecurityError] = []
     for (place, source) in sources.enumerated() {
-      if KeySource(location: settings.keys[place]).isRemote {
+      if TokenKeySource(location: settings.keys[place]).isRemote {
         let pause = hasMissedKey || source.problem != nil ? Self.remotePauses.shortest : Self.remotePauses.usual
         if let readAt = source.readAt, clock.monotonicNanoseconds() - readAt < pause { continue }
         state.withLock { $0.hasMissedKey = false }
@@ -138,7 +138,7 @@ package final class TokenVerifier: Sendable {
   }
 
   private func reload(_ place: Int) -> SecurityError? {
-    let origin = KeySource(location: settings.keys[place])
+    let origin = TokenKeySource(location: settings.keys[place])
     var source = state.withLock { $0.sources[place] }
     var hasChanged = false
     do throws(SecurityError) {

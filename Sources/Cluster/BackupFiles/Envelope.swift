@@ -1,7 +1,7 @@
 import COpenSSL
 import CZstd
 import Coding
-import Passwords
+import Crypto
 import Values
 
 /// The secret with which backups are encrypted.

@@ -6,9 +6,9 @@ import Node
 import Operations
 import Plan
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Transactions
 import Values
 

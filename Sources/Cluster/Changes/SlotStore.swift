@@ -4,10 +4,10 @@ import Keys
 import Node
 import Operations
 import Runtime
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Transactions
 import Values
 

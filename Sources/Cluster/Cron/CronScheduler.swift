@@ -1,10 +1,10 @@
 import Keys
 import Node
 import Runtime
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Synchronization
 import Upkeep
 import Values
@@ -17,7 +17,7 @@ package actor CronScheduler: Duty {
     var isOff = false
     /// Every node notes it, as any may be the scheduler when the jobs are turned on.
     var lastOff = 0
-    var jobs: [Int: Job] = [:]
+    var jobs: [Int: CronJob] = [:]
     var retries: [Int: Retries] = [:]
     /// When each job's last run began. Nil until this node, as the leader, has read the history.
     var lastRuns: [Int: Int]?
@@ -87,7 +87,7 @@ package actor CronScheduler: Duty {
     guard let database = databases[home] else { return }
     do throws(SQLError) {
       let (jobs, history) = try await JobTables.open(in: database.name, number: 0, upkeep) {
-        [upkeep] tables throws(SQLError) -> ([Job], [Int: Int]?) in
+        [upkeep] tables throws(SQLError) -> ([CronJob], [Int: Int]?) in
         if !database.isOff, database.isLed {
           let isAlone = upkeep.catalog.tables.objects(.cron).allSatisfy { $0.id == home }
           try await tables.tidy(database.name, isAlone: isAlone, lastOff: database.lastOff, now: upkeep.now)
@@ -134,7 +134,7 @@ package actor CronScheduler: Duty {
       if let job = database.jobs[key.job], upkeep.isOff(job.database) { skipping.insert(key) }
       defer { skipping.remove(key) }
       var retries = database.retries[key.job] ?? Retries()
-      var result: (outcome: JobRun.Outcome, job: Job?)?
+      var result: (outcome: JobRun.Outcome, job: CronJob?)?
       do throws(SQLError) {
         result = try await JobTables.open(in: database.name, number: key.job, upkeep) {
           [upkeep, retries] tables throws(SQLError) in

@@ -1,8 +1,8 @@
 import Node
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Transactions
 import Upkeep
 import Values
@@ -50,7 +50,7 @@ struct JobRun: Sendable {
   }
 
   /// Ends a run that has lost its session. One that lives goes on when another node becomes the scheduler.
-  private func settle(_ run: Int, of job: Job) async throws(SQLError) -> Outcome {
+  private func settle(_ run: Int, of job: CronJob) async throws(SQLError) -> Outcome {
     // The search must not hold up that run's commit.
     try await tables.session.run("ROLLBACK")
     let lives = await upkeep.node.gateway.otherSessions().contains {
@@ -66,7 +66,7 @@ struct JobRun: Sendable {
     return .tidied
   }
 
-  private func execute(_ job: Job, as run: Int, due: Int) async -> Result<String, SQLError> {
+  private func execute(_ job: CronJob, as run: Int, due: Int) async -> Result<String, SQLError> {
     let time = Datum.timestampTZ(Int64(due) * 1_000_000 - SystemTime.epochMicroseconds)
     let settings = [
       "cron.due_time": TextFormat.text(time, as: .timestampTZ, settings: FormatSettings()),

@@ -1,13 +1,13 @@
 import Operations
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Upkeep
 import Values
 
 /// A row of `cron.job`, with its progress.
-struct Job: Sendable {
+struct CronJob: Sendable {
   let id: Int
   let name: String
   let schedule: String
@@ -71,10 +71,10 @@ struct JobTables: Sendable {
     }
   }
 
-  func jobs() async throws(SQLError) -> [Job] { try await session.run(Job.query).map(Job.init) }
+  func jobs() async throws(SQLError) -> [CronJob] { try await session.run(CronJob.query).map(CronJob.init) }
 
-  func job(_ id: Int) async throws(SQLError) -> Job? {
-    try await session.run("\(Job.query) WHERE jobid = \(id)").first.map(Job.init)
+  func job(_ id: Int) async throws(SQLError) -> CronJob? {
+    try await session.run("\(CronJob.query) WHERE jobid = \(id)").first.map(CronJob.init)
   }
 
   /// When the last run of each job began, as far as the newest part of the history tells.
@@ -124,7 +124,7 @@ struct JobTables: Sendable {
   }
 
   /// Commits a new run, and returns its id.
-  func begin(_ job: Job) async throws(SQLError) -> Int {
+  func begin(_ job: CronJob) async throws(SQLError) -> Int {
     let texts = [job.database, job.user, job.command].map(SQLText.literal).joined(separator: ", ")
     let run =
       try await session.run(
@@ -145,7 +145,7 @@ struct JobTables: Sendable {
   }
 
   /// Has a run's own transaction record its due time, unless another run has taken its place.
-  func commitGuard(of run: Int, _ job: Job) -> CommitGuard {
+  func commitGuard(of run: Int, _ job: CronJob) -> CommitGuard {
     { transaction, isLast throws(SQLError) in
       let sink = RowSink()
       // A failure here is not the fault of the command, which has to run again.
@@ -159,7 +159,7 @@ struct JobTables: Sendable {
   }
 
   /// An error of a job, as far as the rules of the job's database allow it in these tables.
-  func storable(_ error: SQLError, of job: Job, in catalog: CatalogSnapshot) -> StorableError {
+  func storable(_ error: SQLError, of job: CronJob, in catalog: CatalogSnapshot) -> StorableError {
     func stored(_ database: String) -> String? { Upkeep.ownNames.contains(database) ? nil : database }
     let schema = stored(database).map { DatabaseName(name: $0).outer(CronObjects.schema) } ?? CronObjects.schema
     let tables = ["job_progress", "job_run_details"].map { catalog.table(schema: schema, name: $0) }

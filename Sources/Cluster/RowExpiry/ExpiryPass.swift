@@ -1,7 +1,7 @@
 import Keys
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Upkeep
 import Values
 
@@ -23,7 +23,7 @@ struct ExpiryPass {
   private let session: UpkeepSession
   private let isExpired: String
   private let report: @Sendable (Progress) async -> Void
-  private var pace: Pace
+  private var pace: ExpiryPace
   private var outcome: Outcome
   /// The rows of the present search that an error has kept.
   private var failedCount: Int
@@ -48,7 +48,7 @@ struct ExpiryPass {
     let owner = upkeep.catalog.roleObject(target.rule.owner)?.name ?? ""
     do throws(SQLError) {
       return try await upkeep.withSession(
-        of: owner, in: target.rows.homeDatabase, named: Pace.applicationName,
+        of: owner, in: target.rows.homeDatabase, named: ExpiryPace.applicationName,
         settings: UpkeepSession.settings.merging(["role": owner, "lock_timeout": "100ms"]) { $1 },
         number: Int(target.rows.id.rawValue), author: .apus, expiring: target.rule.declarer
       ) { session throws(SQLError) in
@@ -58,7 +58,7 @@ struct ExpiryPass {
         let expression = (option.first?[0].string ?? "").dropFirst(Expiry.expressionOption.count + 1)
         var pass = ExpiryPass(
           target: target, upkeep: upkeep, session: session, isExpired: "(\(expression)) <= now()", report: report,
-          pace: Pace(upkeep), outcome: Outcome(), failedCount: 0,
+          pace: ExpiryPace(upkeep), outcome: Outcome(), failedCount: 0,
           referenced: [])
         try await pass.deleteAll()
         return pass.outcome

@@ -1,7 +1,7 @@
 import COpenSSL
+import Crypto
 import Foundation
 import HTTPClient
-import Passwords
 
 /// Signed requests to one bucket. One thread at a time may use it.
 final class S3Connection {

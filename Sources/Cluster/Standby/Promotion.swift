@@ -16,7 +16,7 @@ struct Promotion {
   private static let skippedValues: Int64 = 10_000
   /// The source takes no writes while the standby catches up.
   private static let lagSecondsMax = 10.0
-  private static let patienceNanoseconds: UInt64 = 60_000_000_000
+  private static let timeoutNanoseconds: UInt64 = 60_000_000_000
 
   private var store: PositionStore { PositionStore(node: node) }
 
@@ -70,7 +70,7 @@ struct Promotion {
     source.lineage = position.source
     source.recordedTime = position.recordedTime
     let stop = try await source.stop()
-    let giveUp = node.runtime.clock.monotonicNanoseconds() + Self.patienceNanoseconds
+    let giveUp = node.runtime.clock.monotonicNanoseconds() + Self.timeoutNanoseconds
     while try await store.read()?.time ?? 0 < stop.time {
       guard node.runtime.clock.monotonicNanoseconds() < giveUp, await node.runtime.sleep(nanoseconds: 50_000_000) else {
         throw SQLError.refusal(

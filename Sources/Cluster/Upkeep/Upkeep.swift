@@ -1,10 +1,10 @@
 import Keys
 import Node
 import Runtime
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Synchronization
 import Tablet
 import Transactions

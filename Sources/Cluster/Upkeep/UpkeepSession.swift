@@ -1,10 +1,10 @@
 import Keys
 import Node
 import Runtime
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Values
 
 /// A session that the node has opened itself. Cancelling the task cancels its statement.

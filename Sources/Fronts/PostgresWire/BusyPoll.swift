@@ -6,7 +6,7 @@ import NIOCore
 /// once. For any other client it is wasted, and each poll that finds nothing doubles the pause before the next.
 package struct BusyPoll: Sendable {
   /// How long one poll lasts at most.
-  static let patience = TimeAmount.microseconds(100)
+  static let timeout = TimeAmount.microseconds(100)
   /// How long the loop goes on with one client. Its other sockets and tasks wait meanwhile.
   static let turn = TimeAmount.microseconds(400)
   private static let pauseMax = 1_024

@@ -1,6 +1,6 @@
 import Operations
-import SQL
 import Schema
+import Sessions
 import Synchronization
 
 /// What a client must show to cancel another connection's statement (message BackendKeyData).

@@ -1,8 +1,8 @@
 import Glibc
 import NIOCore
 import Runtime
-import SQL
 import Security
+import Sessions
 
 /// A NIO channel as a connection sees it.
 final class ChannelSocket: ClientSocket, @unchecked Sendable {

@@ -1,4 +1,4 @@
-import SQL
+import Sessions
 import Values
 
 extension ClientConnection: DuplexSink {

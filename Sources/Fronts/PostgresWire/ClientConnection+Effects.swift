@@ -1,7 +1,7 @@
 import NIOCore
 import Runtime
-import SQL
 import SessionState
+import Sessions
 import Values
 
 // Carrying out what the machine decided, and asking the session.

@@ -1,9 +1,9 @@
-import Passwords
+import Crypto
 import Runtime
-import SQL
 import Security
 import SessionRegistry
 import SessionState
+import Sessions
 import Tokens
 import Values
 

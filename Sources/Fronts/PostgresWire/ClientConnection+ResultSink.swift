@@ -1,7 +1,7 @@
 import NIOCore
 import Runtime
-import SQL
 import SessionState
+import Sessions
 import Values
 
 // What a running statement yields. Everything is appended to the connection's output; `drain` sends it when there is

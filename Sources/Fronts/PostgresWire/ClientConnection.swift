@@ -3,9 +3,9 @@ import Mutants
 import NIOCore
 import Operations
 import Runtime
-import SQL
 import Schema
 import Security
+import Sessions
 import Values
 
 /// One client's connection: the shell around `ConnectionMachine`.
@@ -96,8 +96,8 @@ package actor ClientConnection: LoopActor {
   /// Serves the client until it leaves. Call once.
   package func run() async {
     if let refusal, !Rule.refusesAfterStartup.holds { end(refusal, urgently: true) }
-    let patience = refusal == nil ? services.settings.authenticationNanoseconds : services.settings.refusalNanoseconds
-    let deadline = loop.schedule(after: patience) {
+    let timeout = refusal == nil ? services.settings.authenticationNanoseconds : services.settings.refusalNanoseconds
+    let deadline = loop.schedule(after: timeout) {
       self.assumeIsolated { $0.authenticationTimedOut() }
     }
     await serveStartup()
@@ -175,7 +175,7 @@ extension ClientConnection {
     var now = NIODeadline.now()
     let end = now + BusyPoll.turn
     while idleTask != nil, asked == nil, isReading, out.readableBytes == 0,
-      let more = busyPoll.next(by: { [socket] in socket.poll(until: now + BusyPoll.patience, takes: now < end) })
+      let more = busyPoll.next(by: { [socket] in socket.poll(until: now + BusyPoll.timeout, takes: now < end) })
     {
       // The loop looks at its other work, and then finds these bytes without sleeping.
       guard now < end else { return }

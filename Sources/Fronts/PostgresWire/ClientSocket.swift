@@ -1,5 +1,5 @@
 import NIOCore
-import SQL
+import Sessions
 import Values
 
 /// The stream to one client, as a connection uses it, always on the connection's loop. What arrives goes the other way,

@@ -1,6 +1,6 @@
-import SQL
 import SessionRegistry
 import SessionState
+import Sessions
 import Values
 
 /// The server's side of one connection as a value: what each message means in each state, and what is answered.

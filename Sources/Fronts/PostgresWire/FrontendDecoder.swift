@@ -1,6 +1,6 @@
 import Encodings
 import NIOCore
-import SQL
+import Sessions
 import Values
 
 /// Cuts a client's bytes into messages.

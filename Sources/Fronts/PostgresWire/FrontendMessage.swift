@@ -1,5 +1,5 @@
-import SQL
 import SessionState
+import Sessions
 import Values
 
 /// A message of a client whose startup is over (PostgreSQL manual, 55.7 "Message Formats").

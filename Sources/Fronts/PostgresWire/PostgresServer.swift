@@ -1,8 +1,8 @@
 import Logging
 import NIOCore
 import Runtime
-import SQL
 import Security
+import Sessions
 import Synchronization
 import Tokens
 import Values

@@ -1,7 +1,7 @@
 import Logging
 import Runtime
-import SQL
 import Security
+import Sessions
 import Synchronization
 import Tokens
 import Values

@@ -1,6 +1,6 @@
 import Foundation
 import RedisClient
-import RedisWire
+import RedisServer
 
 /// Apus, as an import writes to it. Each transaction also replaces the import's state, which it watches.
 /// So a transaction takes effect once, also after an unknown outcome, and a later run ends an earlier one.
@@ -23,7 +23,7 @@ final class ImportTarget {
   /// As the next transaction stores it.
   var state: State
   private var stored: State?
-  private var batch: [Change] = []
+  private var batch: [ImportedCommand] = []
   private var weight = 0
   private let connect: () throws -> RedisConnection
   private var connection: RedisConnection?
@@ -70,7 +70,7 @@ final class ImportTarget {
   func time() throws -> Int { try insist { try $0.time() } }
 
   /// Of the import's databases.
-  func snapshot() throws -> Snapshot {
+  func snapshot() throws -> RDBSnapshot {
     let file = try LocalFile()
     try insist {
       try file.removeAll()
@@ -81,7 +81,7 @@ final class ImportTarget {
     }
     // An export ends its connection.
     connection = nil
-    return try Snapshot(file, called: "Apus's snapshot", report) { name, _ in name == Self.stateName ? "" : nil }
+    return try RDBSnapshot(file, called: "Apus's snapshot", report) { name, _ in name == Self.stateName ? "" : nil }
   }
 
   private func forEachKey(in database: Int, _ take: (Bytes) throws -> Void) throws {
@@ -128,22 +128,22 @@ final class ImportTarget {
 
   func requireOwnership() throws { if try insist(watchState) != stored { throw Superseded() } }
 
-  var isFull: Bool { weight >= Change.weightMax }
+  var isFull: Bool { weight >= ImportedCommand.weightMax }
 
-  func add(_ change: Change) {
+  func add(_ change: ImportedCommand) {
     precondition(state.databases.contains(change.database), "database \(change.database) is not the import's")
     batch.append(change)
     weight += change.weight
   }
 
   /// Adds a change that must succeed, and commits a full batch.
-  func write(_ change: Change) throws {
+  func write(_ change: ImportedCommand) throws {
     add(change)
     if isFull { try commit() }
   }
 
   func delete(_ name: KeyName) throws {
-    try write(Change(database: name.database, arguments: Change.words("DEL") + [name.key]))
+    try write(ImportedCommand(database: name.database, arguments: ImportedCommand.words("DEL") + [name.key]))
   }
 
   /// Key by key, since `FLUSHDB` would remove the state, and cannot be part of a transaction.
@@ -152,7 +152,7 @@ final class ImportTarget {
   }
 
   /// - Parameter refused: gets each change that has failed, with its error. The others take effect.
-  func commit(isLast: Bool = false, refused: (Change, String) throws -> Void = fail) throws {
+  func commit(isLast: Bool = false, refused: (ImportedCommand, String) throws -> Void = fail) throws {
     state.transaction = UUID()
     let next = isLast ? nil : state
     try insist { connection in
@@ -166,7 +166,7 @@ final class ImportTarget {
     weight = 0
   }
 
-  private static func fail(_ change: Change, _ error: String) throws {
+  private static func fail(_ change: ImportedCommand, _ error: String) throws {
     let key = change.name == "FUNCTION" ? change.arguments[change.arguments.count - 1] : change.arguments[1]
     throw ImportFailure("Apus refuses \(KeyName(database: change.database, key: key)): \(error)")
   }
@@ -184,14 +184,14 @@ final class ImportTarget {
   }
 
   /// - Returns: false where nothing has taken effect.
-  private func attempt(storing next: State?, _ connection: RedisConnection, _ refused: (Change, String) throws -> Void)
+  private func attempt(storing next: State?, _ connection: RedisConnection, _ refused: (ImportedCommand, String) throws -> Void)
     throws -> Bool
   {
     var commands: [(arguments: [Bytes], place: Int?)] = []
     var selected = 0
     func select(_ database: Int) {
       if exchange(&selected, with: database) != database {
-        commands.append((Change.words("SELECT", "\(database)"), nil))
+        commands.append((ImportedCommand.words("SELECT", "\(database)"), nil))
       }
     }
     for (place, change) in batch.enumerated() {
@@ -199,9 +199,9 @@ final class ImportTarget {
       commands.append((change.arguments, place))
     }
     select(0)
-    let update = try next.map { Change.words("SET", Self.stateKey) + [Bytes(try JSONEncoder().encode($0))] }
-    commands.append((update ?? Change.words("DEL", Self.stateKey), nil))
-    try connection.send([Change.words("MULTI")] + commands.map { $0.arguments } + [Change.words("EXEC")])
+    let update = try next.map { ImportedCommand.words("SET", Self.stateKey) + [Bytes(try JSONEncoder().encode($0))] }
+    commands.append((update ?? ImportedCommand.words("DEL", Self.stateKey), nil))
+    try connection.send([ImportedCommand.words("MULTI")] + commands.map { $0.arguments } + [ImportedCommand.words("EXEC")])
     let queued = try (0...commands.count).map { _ in try connection.receive() }.dropFirst()
     let outcome = try connection.receive()
     var failed: [Int] = []

@@ -107,7 +107,7 @@ package struct KeyImport {
     try link.snapshot?.removeAll()
     var start = link.start
     start.database = copy?.snapshot.replicatedDatabase ?? start.database
-    let follower = try Follower(of: server, link, from: start, to: target, report)
+    let follower = try RedisFollower(of: server, link, from: start, to: target, report)
     if step == .finish, let copy {
       try requireNoChanges(since: copy.snapshot, at: server, follower)
       try copy.finish()
@@ -124,7 +124,7 @@ package struct KeyImport {
   }
 
   /// The source also sends the deletion of each key and field that expires.
-  private func requireNoChanges(since snapshot: Snapshot, at server: RedisSource, _ follower: Follower) throws {
+  private func requireNoChanges(since snapshot: RDBSnapshot, at server: RedisSource, _ follower: RedisFollower) throws {
     var latest = (expiry: Int.min, command: "")
     try follower.catchUp { change in
       let end = snapshot.end(ofWhatIsDeletedBy: change)

@@ -1,5 +1,5 @@
+import Crypto
 import Foundation
-import Passwords
 import RedisFiles
 
 /// What a comparison needs of a key or a library.

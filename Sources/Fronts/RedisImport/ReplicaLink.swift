@@ -61,7 +61,7 @@ final class ReplicaLink: @unchecked Sendable {
     while let offset = condition.withLock({ end == nil ? appliedOffset : nil }) {
       // They also show when the source's machine is gone.
       if .now - acknowledged >= .milliseconds(100) {
-        try connection.send([Change.words("REPLCONF", "ACK", "\(offset)")])
+        try connection.send([ImportedCommand.words("REPLCONF", "ACK", "\(offset)")])
         acknowledged = .now
       }
       guard connection.awaitInput(milliseconds: 100) else { continue }

@@ -1,8 +1,8 @@
-import RedisWire
+import RedisServer
 
 /// Makes the import's databases equal to a snapshot of the source. It writes only the keys that differ.
 struct SnapshotCopy {
-  let snapshot: Snapshot
+  let snapshot: RDBSnapshot
   private let target: ImportTarget
   private let report: ImportReport
   private let refusedCount: Int
@@ -14,7 +14,7 @@ struct SnapshotCopy {
   ) throws {
     self.target = target
     self.report = report
-    snapshot = try Snapshot(file, called: title, database: database, report, refusal: Change.refusal)
+    snapshot = try RDBSnapshot(file, called: title, database: database, report, refusal: ImportedCommand.refusal)
     let time = try target.time()
     report.say("The source has \(snapshot.contents(at: time)) to import.")
     if snapshot.otherCount > 0 {
@@ -43,24 +43,24 @@ struct SnapshotCopy {
       report.list(names)
     }
     func function(_ arguments: [Bytes]) throws {
-      try target.write(Change(database: RedisLimits.functionDatabase, arguments: Change.words("FUNCTION") + arguments))
+      try target.write(ImportedCommand(database: RedisLimits.functionDatabase, arguments: ImportedCommand.words("FUNCTION") + arguments))
     }
     // A function may have moved to another library, so all are loaded again.
     let loadsLibraries = names.contains(where: \.isLibrary)
-    if loadsLibraries { try function(Change.words("FLUSH")) }
+    if loadsLibraries { try function(ImportedCommand.words("FLUSH")) }
     func isWanted(_ name: KeyName) -> Bool { snapshot.summaries[name]?.isAlive(at: time) == true }
     for name in names where !name.isLibrary && !isWanted(name) { try target.delete(name) }
     try snapshot.read(saying: "Copied") { name, expiry, value in
-      if value == nil, loadsLibraries { try function(Change.words("LOAD", "REPLACE") + [name.key]) }
+      if value == nil, loadsLibraries { try function(ImportedCommand.words("LOAD", "REPLACE") + [name.key]) }
       guard let value, !name.isLibrary, names.contains(name), isWanted(name) else { return }
       // `XGROUP` fails on a stream that expires meanwhile.
       if case .stream(let stream) = value, let old = present.summaries[name], old.expiry == expiry,
         old.digest == snapshot.summaries[name]?.digest, old.isAlive(at: time + 3_600_000)
       {
-        return try stream.groups.map { Change.counters(of: $0, in: name) }.forEach(target.write)
+        return try stream.groups.map { ImportedCommand.counters(of: $0, in: name) }.forEach(target.write)
       }
       var count = 0
-      try Change.replace(name, by: value, expiry: expiry) {
+      try ImportedCommand.replace(name, by: value, expiry: expiry) {
         try target.write($0)
         count += 1
         if count > 10 { report.progress("Copied \(count) parts of \(name).") }
@@ -88,7 +88,7 @@ struct SnapshotCopy {
     report.say("The import is finished. Connect the application to Apus.")
   }
 
-  private func differences() throws -> (names: Set<KeyName>, time: Int, present: Snapshot) {
+  private func differences() throws -> (names: Set<KeyName>, time: Int, present: RDBSnapshot) {
     let present = try target.snapshot()
     let time = try target.time()
     return (snapshot.differences(from: present, at: time), time, present)

@@ -36,7 +36,7 @@ package struct Shape: Hashable, Sendable {
   var resolution: Preferences.Resolution?
   var counts = false
   var returnsRows = true
-  var spelling = Spelling()
+  var spelling = ExactName()
 
   init(method: RestRequest.Method, target: Target) {
     self.method = method
@@ -45,7 +45,7 @@ package struct Shape: Hashable, Sendable {
 }
 
 /// Tells names apart that Swift takes for equal and SQL does not, such as the two spellings of `é`.
-struct Spelling: Hashable, Sendable {
+struct ExactName: Hashable, Sendable {
   /// Each text that is not ASCII, with its number among all texts.
   private var texts: [Int: [UInt8]] = [:]
   private var count = 0
@@ -57,7 +57,7 @@ struct Spelling: Hashable, Sendable {
 }
 
 /// A column, or a part of its JSON.
-struct Field: Hashable, Sendable {
+struct SelectedField: Hashable, Sendable {
   struct Step: Hashable, Sendable {
     /// `->>` and not `->`.
     var yieldsText: Bool
@@ -77,7 +77,7 @@ enum Selected: Hashable, Sendable {
   struct Value: Hashable, Sendable {
     var alias: String?
     /// Nil for `count()`.
-    var field: Field?
+    var field: SelectedField?
     var cast: String?
     var aggregate: Aggregate?
     var aggregateCast: String?
@@ -117,7 +117,7 @@ struct Clause: Hashable, Sendable {
 }
 
 indirect enum Condition: Hashable, Sendable {
-  case test(Field, Test)
+  case test(SelectedField, Test)
   case not(Condition)
   case all([Condition])
   case any([Condition])
@@ -135,7 +135,7 @@ enum Test: Hashable, Sendable {
 struct Ordering: Hashable, Sendable {
   /// Set where the field is of an embedded row.
   var embedding: String?
-  var field: Field
+  var field: SelectedField
   var isDescending = false
   var hasNullsFirst: Bool?
 }

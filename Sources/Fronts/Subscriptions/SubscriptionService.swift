@@ -4,9 +4,9 @@ import Node
 import Operations
 import PostgresWire
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Synchronization
 import Tablet
 import Transactions

@@ -3,10 +3,10 @@ import Logging
 import Operations
 import PostgresWire
 import Runtime
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Values
 
 /// What the tasks of one worker share.

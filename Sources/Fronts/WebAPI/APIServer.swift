@@ -9,7 +9,7 @@ import Synchronization
 package final class APIServer: Sendable {
   private let services: APIServices
   private let realtime: Realtime
-  private let routers: [Router]
+  private let routers: [APIRouter]
   private let listeners: Listeners
   private let clients = Mutex<[ObjectIdentifier: any Channel]>([:])
 
@@ -20,7 +20,7 @@ package final class APIServer: Sendable {
     self.services = services
     self.realtime = realtime
     listeners = try Listeners(on: services.node.runtime.loops)
-    routers = listeners.loops.map { Router(on: $0, services, realtime) }
+    routers = listeners.loops.map { APIRouter(on: $0, services, realtime) }
     let settings = services.settings
     var unused = routers[...]
     try await listeners.open(
@@ -31,7 +31,7 @@ package final class APIServer: Sendable {
     }
   }
 
-  private func accept(_ channel: any Channel, for router: Router) throws {
+  private func accept(_ channel: any Channel, for router: APIRouter) throws {
     let id = ObjectIdentifier(channel)
     let count = clients.withLock { clients in
       clients[id] = channel

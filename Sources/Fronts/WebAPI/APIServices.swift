@@ -5,10 +5,10 @@ import Operations
 import PostgresWire
 import RestQueries
 import Runtime
-import SQL
 import Schema
 import Security
 import SessionState
+import Sessions
 import Synchronization
 import Tokens
 import Transactions

@@ -8,7 +8,7 @@ import Transactions
 import Values
 
 /// A client that has proved who it is.
-struct Caller: Sendable {
+struct APICaller: Sendable {
   var role: String
   var roleID: RoleID
   /// Nil after a login by password.
@@ -39,7 +39,7 @@ struct Logins: Sendable {
 
   /// - Parameter user: the role that the client has named, if any.
   /// - Throws: 28P01 for a bad token, 28000 where a host rule refuses its bearer.
-  func bearer(of text: String, as user: String? = nil, in database: String, from peer: Peer) throws(SQLError) -> Caller
+  func bearer(of text: String, as user: String? = nil, in database: String, from peer: Peer) throws(SQLError) -> APICaller
   {
     func attempt(_ user: String) -> LoginAttempt {
       LoginAttempt(user: user, database: database, address: peer.address.host, tls: peer.tls, port: "api")
@@ -58,7 +58,7 @@ struct Logins: Sendable {
   }
 
   /// For the clients that send SQL. Their secret is a token if it looks like one.
-  func user(_ user: String, with secret: String, in database: String, from peer: Peer) async throws(SQLError) -> Caller
+  func user(_ user: String, with secret: String, in database: String, from peer: Peer) async throws(SQLError) -> APICaller
   {
     try await requireCurrentRoles()
     if secret.hasPrefix("eyJ"), secret.utf8.count(where: { $0 == UInt8(ascii: ".") }) == 2 {
@@ -71,10 +71,10 @@ struct Logins: Sendable {
     return try caller(user, nil)
   }
 
-  private func caller(_ role: String, _ token: Token?) throws(SQLError) -> Caller {
+  private func caller(_ role: String, _ token: Token?) throws(SQLError) -> APICaller {
     guard let object = node.gateway.catalog.roleObject(named: role) else {
       throw SQLError("28000", "role \"\(role)\" does not exist")
     }
-    return Caller(role: role, roleID: object.id, token: token)
+    return APICaller(role: role, roleID: object.id, token: token)
   }
 }

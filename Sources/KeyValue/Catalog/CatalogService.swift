@@ -394,7 +394,7 @@ package actor CatalogService {
   }
 
   /// Long enough for small tablets. Meanwhile no statement reads or writes what they have.
-  private static let mergePatience: UInt64 = 10_000_000_000
+  private static let mergeTimeout: UInt64 = 10_000_000_000
   /// Longer than a gateway insists on a request: until then it may ask whether that has run (`RouterSettings`).
   private static let mergedLifetime: UInt64 = 120_000_000_000
 
@@ -404,7 +404,7 @@ package actor CatalogService {
     if seen.version != successors.version {
       successors = (seen.version, Set(seen.tablets.values.compactMap(\.successor)).sorted())
     }
-    for id in merging.olderThan(Self.mergePatience, among: successors.tablets, now: clock.monotonicNanoseconds()) {
+    for id in merging.olderThan(Self.mergeTimeout, among: successors.tablets, now: clock.monotonicNanoseconds()) {
       logger.notice("a merge of tablets is given up", metadata: ["tablet": "\(id)"])
       await changeInBackground(.change(.mergeTablets(.giveUp(id)), owner: nil))
     }
@@ -508,8 +508,8 @@ package actor CatalogService {
     while !Task.isCancelled {
       let now = clock.monotonicNanoseconds()
       guard now < leaseEnd || liveNodes().contains(node) else { return }
-      let patience = now < leaseEnd ? min(leaseEnd - now, Self.answerMax) : Self.answerMax
-      switch await awaitCatalog(node, request, patience) {
+      let timeout = now < leaseEnd ? min(leaseEnd - now, Self.answerMax) : Self.answerMax
+      switch await awaitCatalog(node, request, timeout) {
       case .reached: return
       case .noRoom where clock.monotonicNanoseconds() >= leaseEnd: return
       case .noRoom, .silent: break

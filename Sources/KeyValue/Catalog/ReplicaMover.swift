@@ -154,13 +154,13 @@ package actor ReplicaMover {
   /// Returns when the catalog has the voters that the rules need, as far as the nodes allow that within a moment. A table that
   /// was acknowledged before would not survive what its rule says.
   package func awaitCatalogVoters() async {
-    let end = clock.monotonicNanoseconds() + Self.votersPatience
+    let end = clock.monotonicNanoseconds() + Self.votersTimeout
     while clock.monotonicNanoseconds() < end, await service.isServing(), await tendCatalog(situation()) != .rest {
       guard await loop.sleep(nanoseconds: 10_000_000) else { return }
     }
   }
 
-  private static let votersPatience: UInt64 = 1_000_000_000
+  private static let votersTimeout: UInt64 = 1_000_000_000
 
   private func holdings(of catalog: CatalogSnapshot) -> (nodes: [PlacementNode], favored: FavoredLeaders) {
     if let held, held.version == catalog.version { return (held.nodes, held.favored) }

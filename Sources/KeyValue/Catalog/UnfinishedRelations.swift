@@ -6,11 +6,11 @@ import Values
 /// Indexes and tables that a statement changes in several steps, and schemas of sessions' temporary tables; and when the catalog's
 /// leader last heard that a node works on them.
 ///
-/// Every node names its work when it renews its catalog lease. What no node has named for `patience` is left behind: its
+/// Every node names its work when it renews its catalog lease. What no node has named for `timeout` is left behind: its
 /// node has stopped, or its statement could not take back what it had begun.
 struct UnfinishedRelations {
   /// Nanoseconds. Longer than an election and a node's silence after it, so that a build outlives the catalog's leader.
-  static let patience: UInt64 = 10_000_000_000
+  static let timeout: UInt64 = 10_000_000_000
 
   private var lastHeard: [TableID: UInt64] = [:]
 
@@ -26,7 +26,7 @@ struct UnfinishedRelations {
     let unfinished = Set(unfinished)
     lastHeard = lastHeard.filter { unfinished.contains($0.key) }
     for relation in unfinished where lastHeard[relation] == nil { lastHeard[relation] = now }
-    return unfinished.filter { max(lastHeard[$0] ?? now, leadingSince) + Self.patience < now }.sorted()
+    return unfinished.filter { max(lastHeard[$0] ?? now, leadingSince) + Self.timeout < now }.sorted()
   }
 }
 

@@ -1,5 +1,5 @@
 import Coding
-import Passwords
+import Crypto
 import Storage
 import Synchronization
 import WriteAheadLog

@@ -1,5 +1,5 @@
 import Coding
-import Passwords
+import Crypto
 import Runtime
 
 /// The keys that encrypt one node's files. The module's page gives the bytes of its file.

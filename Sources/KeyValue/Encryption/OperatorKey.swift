@@ -1,5 +1,5 @@
+import Crypto
 import Encodings
-import Passwords
 
 /// The 32 bytes that the operator keeps outside of the data directory. They encrypt only the key ring.
 package struct OperatorKey: Sendable, Equatable {

@@ -13,7 +13,7 @@ struct FreeKeys {
   /// Rows that the last search has served.
   private var servedCount = 0
   /// Searches that may still serve too few: keys that come at random are better looked up one by one.
-  private var patience = 2
+  private var timeout = 2
   private static let worthwhileCount = 16
 
   init(before end: [UInt8]) { self.end = end }
@@ -24,8 +24,8 @@ struct FreeKeys {
       servedCount += 1
       return true
     }
-    if servedCount < Self.worthwhileCount { patience -= 1 }
-    guard patience >= 0 else { return false }
+    if servedCount < Self.worthwhileCount { timeout -= 1 }
+    guard timeout >= 0 else { return false }
     let cursor = try store.cursor(.regular, lower: documentKey, upper: end, pointPrefix: nil)
     var next = end
     if cursor.isValid {

@@ -10,7 +10,7 @@ extension Gateway {
   package var catalogIsCurrent: Bool { router.catalog.isCurrent(at: router.now) }
 
   /// Waits for this node's catalog lease. Time in which the loop was too busy to run the statement does not count against
-  /// `catalogPatience`: the loop could not renew the lease then either, and the error would end the client's connection.
+  /// `catalogTimeout`: the loop could not renew the lease then either, and the error would end the client's connection.
   package func requireCurrentCatalog(deadline: Deadline?) async throws(SQLError) {
     if catalogIsCurrent { return }
     router.runtime.faults.probe("a statement waits for the catalog")
@@ -21,7 +21,7 @@ extension Gateway {
     while !catalogIsCurrent {
       try requireDiskForCatalog()
       let began = router.now
-      guard waited < Self.catalogPatience, began < end else { throw catalogUnheard }
+      guard waited < Self.catalogTimeout, began < end else { throw catalogUnheard }
       let pause = min(leaseWaitPause, end - began)
       guard await router.loop.sleep(nanoseconds: pause) else {
         throw SQLError(.queryCanceled, "canceling statement due to user request")
@@ -45,7 +45,7 @@ extension Gateway {
   }
 
   /// Several elections, in nanoseconds: a node that is cut off says so rather than keep its clients.
-  static let catalogPatience: UInt64 = 10_000_000_000
+  static let catalogTimeout: UInt64 = 10_000_000_000
 
   private var catalogUnheard: SQLError {
     let end = router.catalog.leaseEnd
@@ -66,7 +66,7 @@ extension Gateway {
   /// is committed, and that is what the client will hear.
   func settleCatalog(_ version: UInt64) async {
     await router.loop.spawn {
-      let deadline = Deadline(nanoseconds: self.router.now + Self.catalogPatience)
+      let deadline = Deadline(nanoseconds: self.router.now + Self.catalogTimeout)
       if (try? await self.ask(.settle(version, awaitsWriters: true), deadline: deadline)) == nil {
         await self.services.settleCatalog(version)
       }

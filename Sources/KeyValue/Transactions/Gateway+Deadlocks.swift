@@ -98,7 +98,7 @@ extension Gateway {
     // The frame of the answer has this node's clock.
     transport.handle(NodeService.clock.rawValue, on: loop) { _, _, _ in [] }
     transport.handle(NodeService.heartbeat.rawValue, on: loop) { _, bytes, _ in
-      try await Heartbeat(decodingStartOf: bytes).deliver(to: self.router.tablets)
+      try await TransactionHeartbeat(decodingStartOf: bytes).deliver(to: self.router.tablets)
       return []
     }
     transport.handle(NodeService.keepsLocks.rawValue, on: loop) { _, bytes, _ in
@@ -155,7 +155,7 @@ extension Gateway {
       },
       ask: { tablet, step in
         let nobody = TransactionID(start: .zero, client: self.router.ids.client, gateway: self.router.node)
-        guard case .done(let answer) = await self.step(step, of: nobody, in: tablet, patience: 2_000_000_000) else {
+        guard case .done(let answer) = await self.step(step, of: nobody, in: tablet, timeout: 2_000_000_000) else {
           return nil
         }
         return answer

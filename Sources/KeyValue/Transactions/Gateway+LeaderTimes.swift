@@ -42,7 +42,7 @@ extension Gateway {
   private static var smallClusterMax: Int { 3 }
 
   /// The statement may never read the tablet whose leader is silent, or the rows of an undecided transaction.
-  private static var leaderPatienceNanoseconds: UInt64 { 500_000_000 }
+  private static var leaderTimeoutNanoseconds: UInt64 { 500_000_000 }
 
   /// The requests by the node that is taken to lead their tablets. One message asks for all of a share.
   private func shares(of requests: [SnapshotTimeRequest], in catalog: CatalogSnapshot) -> [[SnapshotTimeRequest]] {
@@ -85,7 +85,7 @@ extension Gateway {
         .answer(await router.tablets.snapshotTime(share))
       } else {
         await router.remote(
-          node, .snapshotTime, share.flatMap { $0.encoded() }, timeout: Self.leaderPatienceNanoseconds
+          node, .snapshotTime, share.flatMap { $0.encoded() }, timeout: Self.leaderTimeoutNanoseconds
         ) { try SnapshotTimeRequest.answer(decoding: $0) }
       }
     switch attempt {
@@ -101,7 +101,7 @@ extension Gateway {
     if let time = router.tablets.host(of: request.tablet).snapshotTimeOnCallingThread(request) { return time }
     let answer: TabletAnswer<HybridTime?>? = try? await router.ask(
       request.tablet, members: catalog.tablets[request.tablet]?.members ?? [],
-      deadline: Deadline(nanoseconds: router.now + Self.leaderPatienceNanoseconds)
+      deadline: Deadline(nanoseconds: router.now + Self.leaderTimeoutNanoseconds)
     ) { node, timeout in
       if node == router.node { return .answer(await router.tablets.host(of: request.tablet).snapshotTime(request)) }
       return await router.remote(node, .snapshotTime, request.encoded(), timeout: timeout) {

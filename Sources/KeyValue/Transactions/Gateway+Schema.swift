@@ -45,7 +45,7 @@ extension Gateway {
     let tables = Self.tablesWritten(under: change, in: catalog).sorted().compactMap { catalog.tables[$0] }
     // The change is made, whatever becomes of the statement: a cancel or a timeout must not let the client think otherwise.
     let isFenced = await Task(executorPreference: router.loop) {
-      let soon = Deadline(nanoseconds: self.router.now + Self.fencePatience)
+      let soon = Deadline(nanoseconds: self.router.now + Self.fenceTimeout)
       return (try? await self.fence(tables, at: catalog.oldestWritableVersion, owner: nil, deadline: soon)) != nil
     }.value
     guard isFenced else {
@@ -55,7 +55,7 @@ extension Gateway {
   }
 
   /// Several elections.
-  private static var fencePatience: UInt64 { 10_000_000_000 }
+  private static var fenceTimeout: UInt64 { 10_000_000_000 }
 
   /// Has the catalog's leader make a change, when no other transaction is changing the same.
   /// - Parameter transaction: for which the change is to count until it commits; nil for everybody.

@@ -19,10 +19,10 @@ extension Gateway {
     // What is committed is known to a majority of its tablet's voters. So many nodes cannot be such a majority, nor one of a
     // voter less, which a move may have taken away.
     let silentMax = Rule.snapshotsNeedNoDeadNode.holds ? max(0, catalog.fewestVoters - 1) / 2 : 0
-    let giveUp = router.now + Self.catalogPatience
-    var patience: UInt64 = 250_000_000
+    let giveUp = router.now + Self.catalogTimeout
+    var timeout: UInt64 = 250_000_000
     while others.count > silentMax {
-      let answers = await hear(from: others, atLeast: others.count - silentMax, within: patience)
+      let answers = await hear(from: others, atLeast: others.count - silentMax, within: timeout)
       if answers == others.count - silentMax { break }
       if answers > 0, Rule.snapshotsNeedNoDeadNode.holds {
         // This clock is near to that of another node, so it is no further behind than the limit.
@@ -33,7 +33,7 @@ extension Gateway {
         break
       }
       // All others may be far away.
-      patience = min(2 * patience, 1_000_000_000)
+      timeout = min(2 * timeout, 1_000_000_000)
       // Alone, or with a clock that is too far behind to believe the others: no answer says how far.
       router.runtime.faults.probe("a snapshot waits until any other node is heard")
       guard router.now < giveUp else {

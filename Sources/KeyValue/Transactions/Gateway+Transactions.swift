@@ -66,13 +66,13 @@ extension Gateway {
 
   /// A step for a tablet that is known by its id alone; nil if nobody answers.
   func step(
-    _ step: TransactionStep, of transaction: TransactionID, in tablet: TabletID, patience: UInt64 = 5_000_000_000
+    _ step: TransactionStep, of transaction: TransactionID, in tablet: TabletID, timeout: UInt64 = 5_000_000_000
   ) async -> TabletAnswer<TransactionAnswer>? {
-    await steps([(step, transaction, tablet)], patience: patience)[0]
+    await steps([(step, transaction, tablet)], timeout: timeout)[0]
   }
 
   private func steps(
-    _ all: [(step: TransactionStep, transaction: TransactionID, tablet: TabletID)], patience: UInt64 = 5_000_000_000
+    _ all: [(step: TransactionStep, transaction: TransactionID, tablet: TabletID)], timeout: UInt64 = 5_000_000_000
   ) async -> [TabletAnswer<TransactionAnswer>?] {
     let addressed = all.map { step, transaction, tablet in
       members(of: tablet).map {
@@ -80,7 +80,7 @@ extension Gateway {
           request: TransactionRequest(tablet: tablet, transaction: transaction, epoch: 0, step: step), members: $0)
       }
     }
-    let deadline = Deadline(nanoseconds: router.now &+ patience)
+    let deadline = Deadline(nanoseconds: router.now &+ timeout)
     var results = await router.steps(addressed.compactMap { $0 }, deadline: deadline)[...]
     return addressed.map { $0 == nil ? .unknownTablet : try? results.removeFirst().get() }
   }
@@ -93,7 +93,7 @@ extension Gateway {
     let retired = catalog.retiredOwners(of: tablet)
     if !retired.isEmpty, retired.contains(where: await neededHistory().isHeld) { return false }
     let nobody = TransactionID(start: .zero, client: router.ids.client, gateway: router.node)
-    if case .done = await step(.drain, of: nobody, in: tablet, patience: 300_000_000) { return true }
+    if case .done = await step(.drain, of: nobody, in: tablet, timeout: 300_000_000) { return true }
     return false
   }
 
@@ -118,7 +118,7 @@ extension Gateway {
       }
     }
     for (node, tablets) in byNode.sorted(by: { $0.key < $1.key }) {
-      let heartbeat = Heartbeat(tablets: tablets.sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
+      let heartbeat = TransactionHeartbeat(tablets: tablets.sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
       router.loop.spawn {
         if node == self.router.node {
           await heartbeat.deliver(to: self.router.tablets)
@@ -132,7 +132,7 @@ extension Gateway {
 }
 
 /// The transactions of a gateway that are alive, by the tablets in which they have something.
-struct Heartbeat: Sendable {
+struct TransactionHeartbeat: Sendable {
   var tablets: [(tablet: TabletID, transactions: [TransactionID])]
 
   func deliver(to directory: TabletDirectory) async {
@@ -142,7 +142,7 @@ struct Heartbeat: Sendable {
   }
 }
 
-extension Heartbeat: Record {
+extension TransactionHeartbeat: Record {
   static var blank: Self { Self(tablets: []) }
 
   mutating func code(_ coder: inout Coder) throws(CodingError) {

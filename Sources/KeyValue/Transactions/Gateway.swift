@@ -77,8 +77,8 @@ package final class Gateway: DataPlane, Sendable {
   /// What a statement is told where a tablet's leader knows another version of its table. It will be planned anew, so it
   /// waits until this node's catalog has another version, too.
   func changed(_ table: TableDescriptor) async -> SQLError {
-    let patience = router.now + Self.changePatience
-    while catalog.tables[table.id]?.version == table.version, router.now < patience {
+    let end = router.now + Self.changeTimeout
+    while catalog.tables[table.id]?.version == table.version, router.now < end {
       guard await router.loop.sleep(nanoseconds: 2_000_000) else { break }
     }
     return Self.changed(table.name)
@@ -95,15 +95,15 @@ package final class Gateway: DataPlane, Sendable {
     let (began, version) = (router.now, catalog.version)
     while catalog.tablets[tablet.id]?.upper == tablet.upper {
       // A busy node may hear of it late. Where it has heard of something else, the rows may have moved in another way.
-      let patience = catalog.version == version ? Self.movePatience : Self.changePatience
-      guard router.now < began + patience else { break }
+      let timeout = catalog.version == version ? Self.moveTimeout : Self.changeTimeout
+      guard router.now < began + timeout else { break }
       guard await router.loop.sleep(nanoseconds: 2_000_000) else { break }
     }
   }
 
   /// The longest way between two nodes, in nanoseconds; where the leader is behind, nothing changes here.
-  private static let changePatience: UInt64 = 300_000_000
-  private static let movePatience: UInt64 = 3_000_000_000
+  private static let changeTimeout: UInt64 = 300_000_000
+  private static let moveTimeout: UInt64 = 3_000_000_000
 
   // MARK: Reads
 

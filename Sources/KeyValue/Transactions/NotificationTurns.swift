@@ -49,7 +49,7 @@ extension Gateway {
 
   /// An earlier commit may wait for a leader. It holds up the notifications of others for a second at most.
   fileprivate func awaitTurns(before time: HybridTime) async {
-    let patience = router.now + 1_000_000_000
-    while turns.hasOpen(before: time), router.now < patience, await router.loop.sleep(nanoseconds: 100_000) {}
+    let timeout = router.now + 1_000_000_000
+    while turns.hasOpen(before: time), router.now < timeout, await router.loop.sleep(nanoseconds: 100_000) {}
   }
 }

@@ -11,8 +11,8 @@ import Values
 /// changes of the catalog. Each happens once, or it never does and an error says so, or its outcome is unknown (40003).
 extension Router {
   /// How long a client that has stopped its statement, or whose time is over, waits to hear what became of it.
-  static var briefPatience: UInt64 { 1_000_000_000 }
-  private static var patience: UInt64 { 10_000_000_000 }
+  static var briefTimeout: UInt64 { 1_000_000_000 }
+  private static var timeout: UInt64 { 10_000_000_000 }
 
   /// Has a request carried out. Where the answer of an attempt was lost, any word but "done" is believed only when the tablet
   /// has settled the request: an earlier attempt may have run, or may be on its way.
@@ -40,16 +40,16 @@ extension Router {
     }
     guard mayHaveRun, Rule.settlesLostRequests.holds else { return try result.get() }
     AdmissionPass.current?.endRefusals()
-    let patience = if case .success = result { Self.patience } else { Self.briefPatience }
+    let timeout = if case .success = result { Self.timeout } else { Self.briefTimeout }
     // In a task of its own: the statement's may be cancelled.
     return try await Task(executorPreference: loop) { () -> Result<TabletAnswer<Value>, SQLError> in
-      switch await self.settle(id, in: tablet, members: members, patience: patience) {
+      switch await self.settle(id, in: tablet, members: members, timeout: timeout) {
       case .neverRuns:
         self.runtime.faults.probe("a request is settled: it never runs")
         return result
       case .hasRun:
         self.runtime.faults.probe("a request is settled: it has run")
-        let soon = Deadline(nanoseconds: self.now + patience)
+        let soon = Deadline(nanoseconds: self.now + timeout)
         let answer = try? await self.ask(tablet, members: members, deadline: soon, attempt)
         if let answer, case .done = answer { return .success(answer) }
         return .failure(Self.unknown("It was carried out, and its answer was lost."))
@@ -61,10 +61,10 @@ extension Router {
   /// Settles a request that another node may have made under this one's id.
   /// - Returns: its result; nil where it never runs.
   func result(of id: RequestID, in tablet: TabletDescriptor) async throws(SQLError) -> MutationResult? {
-    var fate = await settle(id, in: tablet.id, members: tablet.members, patience: settings.retryNanoseconds)
+    var fate = await settle(id, in: tablet.id, members: tablet.members, timeout: settings.retryNanoseconds)
     if fate == .unknown, Task.isCancelled {
       fate = await Task(executorPreference: loop) {
-        await self.settle(id, in: tablet.id, members: tablet.members, patience: Self.briefPatience)
+        await self.settle(id, in: tablet.id, members: tablet.members, timeout: Self.briefTimeout)
       }.value
     }
     if fate == .neverRuns { return nil }
@@ -72,7 +72,7 @@ extension Router {
     // The retry table answers any write that has this id.
     let request = MutateRequest(tablet: tablet.id, id: id, floor: 0, payload: .documents([]))
     let answer = await Task(executorPreference: loop) {
-      try? await self.send(request, to: tablet, deadline: Deadline(nanoseconds: self.now + Self.patience))
+      try? await self.send(request, to: tablet, deadline: Deadline(nanoseconds: self.now + Self.timeout))
     }.value
     guard case .done(let done)? = answer else { throw Self.unknown("It was carried out, and its answer was lost.") }
     return done.result
@@ -85,11 +85,11 @@ extension Router {
   }
 
   /// Asks the tablet for the fate of a request. From then on one that has not run never will.
-  func settle(_ id: RequestID, in tablet: TabletID, members: [NodeID], patience: UInt64) async -> Settlement {
+  func settle(_ id: RequestID, in tablet: TabletID, members: [NodeID], timeout: UInt64) async -> Settlement {
     let request = TransactionRequest(
       tablet: tablet, transaction: TransactionID(start: .zero, client: id.client, gateway: node), epoch: 0,
       step: .settle(id))
-    let answer = try? await step(request, members: members, deadline: Deadline(nanoseconds: now + patience))
+    let answer = try? await step(request, members: members, deadline: Deadline(nanoseconds: now + timeout))
     guard case .done(.settled(let hasRun)) = answer else { return .unknown }
     return hasRun ? .hasRun : .neverRuns
   }

@@ -85,7 +85,7 @@ package final class Router: Sendable {
   ) async throws(SQLError) -> TabletAnswer<Value> {
     let trip = RoundTripMeter.begun()
     defer { trip?.end() }
-    let patience = isLong ? settings.longAttemptNanoseconds : settings.attemptNanoseconds
+    let attemptMax = isLong ? settings.longAttemptNanoseconds : settings.attemptNanoseconds
     let began = now
     var giveUp = min(deadline?.nanoseconds ?? .max, began + settings.retryNanoseconds)
     var target = leaders.withLock { $0[tablet] } ?? members.first
@@ -108,7 +108,7 @@ package final class Router: Sendable {
       if mayHaveRun { AdmissionPass.current?.endRefusals() }
       var wait = true
       full.remove(node)
-      var result = await attempt(node, min(patience, giveUp - time))
+      var result = await attempt(node, min(attemptMax, giveUp - time))
       if runtime.faults.perturb("lose an answer of a tablet") {
         result = .lost(mayHaveRun: true, reason: "the answer was lost on purpose")
       }
@@ -162,7 +162,7 @@ package final class Router: Sendable {
         wait = exchange(&hasSkippedNode, with: true) || ran
         target = member(after: node, of: tablet, members)
       }
-      if now - began >= settings.lostRegionPatienceNanoseconds, result.foundNoLeader(among: transport),
+      if now - began >= settings.lostRegionTimeoutNanoseconds, result.foundNoLeader(among: transport),
         let known = catalog.current.tablets[tablet],
         let error = lostRegions(askedSince: began).error(for: known, waited: now - began)
       {
@@ -352,7 +352,7 @@ package final class Router: Sendable {
       }
     } onCancel: {
       // It may be waiting for a lock at this node's own replica, which hears of no cancel.
-      loop.spawn { _ = await self.settle(request.id, in: tablet.id, members: members, patience: Self.briefPatience) }
+      loop.spawn { _ = await self.settle(request.id, in: tablet.id, members: members, timeout: Self.briefTimeout) }
     }
     return try result.get()
   }
@@ -385,7 +385,7 @@ package final class Router: Sendable {
   package func membership(
     of tablet: TabletDescriptor, _ request: MembershipRequest
   ) async throws(SQLError) -> TabletAnswer<Membership> {
-    let deadline = Deadline(nanoseconds: now + Self.briefPatience)
+    let deadline = Deadline(nanoseconds: now + Self.briefTimeout)
     return try await ask(tablet.id, members: tablet.members, deadline: deadline) { node, timeout in
       await self.membership(request, at: node, timeout: timeout)
     }
@@ -460,7 +460,7 @@ package struct RouterSettings: Sendable {
   /// A region is lost when none of its nodes has had a connection for this long.
   package var lostRegionNanoseconds: UInt64 = 3_000_000_000
   /// In all, where the tablet has no majority outside of lost regions.
-  package var lostRegionPatienceNanoseconds: UInt64 = 500_000_000
+  package var lostRegionTimeoutNanoseconds: UInt64 = 500_000_000
   /// One attempt at one node.
   package var attemptNanoseconds: UInt64 = 5_000_000_000
   /// One attempt that may have to look at very many rows. That a node is gone shows sooner, by its connection.
@@ -476,7 +476,7 @@ package struct RouterSettings: Sendable {
   /// A transaction that writes more to its anchor stages that there, too, in pieces.
   package var inlineCommitBytesMax = 1 << 20
   /// How long a change of a table waits for a transaction that has written to it; then that one fails.
-  package var schemaPatienceNanoseconds: UInt64 = 4_000_000_000
+  package var schemaTimeoutNanoseconds: UInt64 = 4_000_000_000
 
   package init() {}
 }

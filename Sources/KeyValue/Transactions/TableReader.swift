@@ -49,7 +49,7 @@ actor TableReader: RowBatches {
 
   private static let parallelMax = 16
   /// Nanoseconds in which this node and a tablet's leader come to know the same version.
-  private static let definitionPatience: UInt64 = 3_000_000_000
+  private static let definitionTimeout: UInt64 = 3_000_000_000
 
   nonisolated var unownedExecutor: UnownedSerialExecutor { gateway.router.loop.asUnownedSerialExecutor() }
 
@@ -208,7 +208,7 @@ actor TableReader: RowBatches {
     let since = refusedSince ?? now
     refusedSince = since
     let isOwnChange = transaction.map { catalog.pending[table.id]?.owner == $0.id } ?? false
-    guard let time, !isOwnChange, now < since + Self.definitionPatience,
+    guard let time, !isOwnChange, now < since + Self.definitionTimeout,
       let later = catalog.continuation(of: table, at: time)
     else { throw await gateway.changed(table) }
     if later.version == table.version {

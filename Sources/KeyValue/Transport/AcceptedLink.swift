@@ -246,7 +246,7 @@ final class AcceptedLink: @unchecked Sendable {
     }
   }
 
-  private func finished(_ id: UInt64, _ context: RequestContext, _ outcome: Outcome) {
+  private func finished(_ id: UInt64, _ context: RequestContext, _ outcome: RequestOutcome) {
     context.finish()
     // A cancelled request left the table; nobody waits for its answer.
     guard let current = running[id], current === context else { return }

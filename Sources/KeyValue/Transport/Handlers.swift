@@ -55,7 +55,7 @@ extension Handlers.Request {
   /// Runs the handler in a task of its own on its loop, starting at once if that is the current one.
   /// - Parameter finish: gets the outcome, on the handler's loop.
   func run(
-    from node: NodeID, _ payload: [UInt8], context: RequestContext, finish: @escaping @Sendable (Outcome) -> Void
+    from node: NodeID, _ payload: [UInt8], context: RequestContext, finish: @escaping @Sendable (RequestOutcome) -> Void
   ) {
     let handler = body
     let work = { @Sendable () async -> Void in
@@ -75,7 +75,7 @@ extension Handlers.Request {
 }
 
 /// What became of a request.
-enum Outcome: Sendable {
+enum RequestOutcome: Sendable {
   case answer([UInt8])
   case failure(RemoteFailure)
 }

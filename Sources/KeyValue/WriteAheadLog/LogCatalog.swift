@@ -92,7 +92,7 @@ struct LogCatalog: Sendable {
   }
 
   /// Takes a record that lies at `item` in the last segment.
-  mutating func apply(_ record: LogRecord, at item: Frame.Item) {
+  mutating func apply(_ record: LogRecord, at item: LogFrame.Item) {
     let number = record.group
     if case .groupRemoved = record {
       groups[number] = nil

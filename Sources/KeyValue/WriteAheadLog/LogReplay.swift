@@ -121,11 +121,11 @@ struct LogReplay {
     }
   }
 
-  private mutating func apply(_ head: Frame.Head, _ bytes: [UInt8], number: UInt64, path: String)
+  private mutating func apply(_ head: LogFrame.Head, _ bytes: [UInt8], number: UInt64, path: String)
     throws(WriteAheadLogError)
   {
     for item in head.items {
-      var body = Frame.body(of: item, in: bytes)
+      var body = LogFrame.body(of: item, in: bytes)
       if item.isEncrypted, let intact = body {
         guard let plain = cipher?.decrypt(intact) else { throw .unknownKey(path: path) }
         body = plain[...]
@@ -161,7 +161,7 @@ struct LogReplay {
     catalog.damageAll()
   }
 
-  private mutating func damage(_ item: Frame.Item, segment: UInt64, _ reason: String) {
+  private mutating func damage(_ item: LogFrame.Item, segment: UInt64, _ reason: String) {
     recovery.damage.append(.init(segment: segment, offset: item.offset, reason: reason, groups: [item.group]))
     catalog.damage(item.group)
   }

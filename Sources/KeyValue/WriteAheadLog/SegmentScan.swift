@@ -4,7 +4,7 @@ import Coding
 struct SegmentScan {
   enum Piece {
     /// An intact head, and the positions of its items whose bodies are damaged or missing.
-    case frame(Frame.Head, damaged: [Int])
+    case frame(LogFrame.Head, damaged: [Int])
     case unreadable(Range<Int>)
     /// Zeros up to the end of the file: room that was reserved and not used.
     case reserved(Range<Int>)
@@ -22,8 +22,8 @@ struct SegmentScan {
     var expected = header?.firstSequence ?? sequence ?? 0
     var position = header == nil ? 0 : SegmentHeader.byteCount
     while position < bytes.count {
-      if let head = Frame.head(in: bytes, at: position, logID: logID), head.sequence >= expected {
-        let damaged = head.items.indices.filter { Frame.body(of: head.items[$0], in: bytes) == nil }
+      if let head = LogFrame.head(in: bytes, at: position, logID: logID), head.sequence >= expected {
+        let damaged = head.items.indices.filter { LogFrame.body(of: head.items[$0], in: bytes) == nil }
         pieces.append(.frame(head, damaged: damaged))
         expected = head.sequence &+ 1
         position = min(head.end, bytes.count)
@@ -41,10 +41,10 @@ struct SegmentScan {
 
   /// Where the next intact head lies that may follow; the end if there is none.
   private static func nextHead(in bytes: [UInt8], after start: Int, logID: UInt64, from expected: UInt64) -> Int {
-    let magic = withUnsafeBytes(of: Frame.magic.littleEndian) { $0[0] }
+    let magic = withUnsafeBytes(of: LogFrame.magic.littleEndian) { $0[0] }
     var position = start + 1
-    while position <= bytes.count - Frame.headByteCountMin {
-      if bytes[position] == magic, let head = Frame.head(in: bytes, at: position, logID: logID),
+    while position <= bytes.count - LogFrame.headByteCountMin {
+      if bytes[position] == magic, let head = LogFrame.head(in: bytes, at: position, logID: logID),
         head.sequence >= expected
       {
         return position

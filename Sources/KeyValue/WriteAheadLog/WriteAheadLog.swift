@@ -122,7 +122,7 @@ package final class WriteAheadLog: Sendable {
     _ records: [LogRecord], on loop: any Loop, completion: @escaping @Sendable () -> Void
   ) {
     let byteCount = records.reduce(0) { $0 + $1.approximateByteCount }
-    precondition(byteCount < Frame.byteCountMax / 2, "\(byteCount) bytes are too many for one append")
+    precondition(byteCount < LogFrame.byteCountMax / 2, "\(byteCount) bytes are too many for one append")
     let mustSchedule = queue.withLock { queue in
       guard queue.state == .open else { return false }
       queue.appends.append(Append(records: records, byteCount: byteCount, loop: loop, completion: completion))
@@ -279,7 +279,7 @@ package final class WriteAheadLog: Sendable {
     let objection = catalog.withLock { $0.objection(to: records) }
     precondition(objection == nil, objection ?? "")
     let encoded = records.map { EncodedRecord($0).encrypted(by: settings.cipher) }
-    let (bytes, items) = Frame.encode(
+    let (bytes, items) = LogFrame.encode(
       encoded, logID: logID, sequence: writer.nextSequence, offset: writer.byteCount)
     reserve(bytes.count, &writer)
     do {
@@ -363,7 +363,7 @@ package final class WriteAheadLog: Sendable {
   ) throws(FileError) -> Writer {
     let path = "\(directory)/\(SegmentHeader.fileName(number))"
     let header = SegmentHeader(logID: logID, number: number, firstSequence: sequence)
-    let frame = Frame.encode(
+    let frame = LogFrame.encode(
       statements.map { EncodedRecord(group: $0.group, $0.statement).encrypted(by: cipher) }, logID: logID,
       sequence: sequence, offset: SegmentHeader.byteCount)
     try files.replace(path, with: header.encoded + frame.bytes)

@@ -4,7 +4,7 @@ import Values
 
 /// A statement for the node that leads its rows, its *home*. That node borrows the transaction, and runs the statement in it.
 package struct HomeStatement: Sendable {
-  /// The module `SQL` has its form.
+  /// The module `Sessions` has its form.
   package var bytes: [UInt8]
   package var tablet: TabletID
   /// A table that it changes.

@@ -4,7 +4,7 @@ import PlacementRules
 extension CatalogSnapshot {
   /// The voters that should lead a tablet while its first replica is away, best first. The parts of a tablespace's shared tablet get
   /// the same order, so they meet again without a change of the catalog. Empty for any other tablet.
-  package func standIns(of tablet: TabletDescriptor) -> [ReplicaDescriptor] {
+  package func remoteSessions(of tablet: TabletDescriptor) -> [ReplicaDescriptor] {
     guard tablet.isPartOfSharedKeys, let home = tablet.replicas.first.flatMap({ nodes[$0.node]?.place }) else {
       return []
     }

@@ -2,7 +2,7 @@ private import CConsoleFiles
 import Foundation
 import Keys
 import Runtime
-import SQL
+import Sessions
 import Schema
 import Synchronization
 import Values
@@ -53,7 +53,7 @@ package final class Console: Sendable {
     if parts.isEmpty { return Self.file("index.html") }
     guard parts[0] == "console" else { return nil }
     guard parts.count == 3, parts[1] == "data" else { return Self.file(parts.dropFirst().joined(separator: "/")) }
-    let listing = Listing.named[parts[2]]
+    let listing = ConsoleListing.named[parts[2]]
     guard listing != nil || parts[2] == "plan" else { return nil }
     defer { runningCount.subtract(1, ordering: .relaxed) }
     do throws(SQLError) {

@@ -1,4 +1,4 @@
-import SQL
+import Sessions
 import Values
 
 /// The plan of a statement in `sys.statements`. `EXPLAIN (GENERIC_PLAN)` makes it, which computes nothing and checks all privileges.

@@ -1,9 +1,9 @@
 import Keys
 import Operations
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Values
 
 /// Runs each statement of the console in a read-only session of its own, as the visitor's role.
@@ -30,7 +30,7 @@ struct VisitorSessions: Sendable {
   /// Reads views of schema `sys`.
   /// - Parameter database: nil for the first one that lets the visitor in.
   func read(_ sql: String, _ values: [String], in database: String?, for visitor: Visitor) async throws(SQLError)
-    -> ResultRows
+    -> ConsoleRows
   {
     // No function or operator of a user may stand in for a built-in one.
     let settings = [("search_path", "pg_catalog")]
@@ -62,7 +62,7 @@ struct VisitorSessions: Sendable {
   ///   - values: further parameters are NULL.
   ///   - types: the OIDs of the first parameters' types; 0 where the statement decides.
   static func run(_ sql: String, _ values: [String], types: [UInt32] = [], in session: any Session)
-    async throws(SQLError) -> ResultRows
+    async throws(SQLError) -> ConsoleRows
   {
     let sink = RowSink()
     do throws(SQLError) {
@@ -73,7 +73,7 @@ struct VisitorSessions: Sendable {
         portal: "", statement: "console", parameters: parameters, parameterFormats: [], resultFormats: [])
       _ = try await session.execute(portal: "", maxRows: 0, syncFollows: true, sink: sink)
       await session.terminate()
-      return ResultRows(columns: description.columns ?? [], rows: sink.rows)
+      return ConsoleRows(columns: description.columns ?? [], rows: sink.rows)
     } catch {
       await session.terminate()
       throw error

@@ -1,5 +1,5 @@
+import Crypto
 import Foundation
-import Passwords
 
 /// An object of Kubernetes, or a part of one. A missing field is `null`, and a `null` field is not written.
 @dynamicMemberLookup

@@ -1,7 +1,7 @@
 import Node
 import PostgresWire
-import SQL
 import Security
+import Sessions
 import Tokens
 import WebAPI
 

@@ -10,13 +10,13 @@ import Logging
 import NIOCore
 import Node
 import PostgresWire
-import RedisWire
+import RedisServer
 import RowExpiry
 import Runtime
-import SQL
 import Schema
 import Security
 import SessionState
+import Sessions
 import Standby
 import Storage
 import Subscriptions
@@ -85,11 +85,11 @@ package final class ApusNode: Sendable {
   ) async throws -> ApusNode {
     guard let cluster = configuration.clusterID else { throw ConfigurationError("cluster is not an id") }
     let files = try configuration.securityFiles()
-    let standstills = Standstills(logger: logger)
+    let stalls = Stalls(logger: logger)
     let memory = MemoryBudget(of: "the node", bytesMax: configuration.memoryBytesMax)
     let loops = configuration.loops > 0 ? configuration.loops : NodeConfiguration.loops(amongNodes: 1)
     var runtime = RealRuntime.make(loops: loops, queries: max(2, loops), memory: memory) {
-      standstills.add($0)
+      stalls.add($0)
     }
     ValueLedger.shared.charge(to: NodeValueAccount(memory, sweepingOn: runtime.loops[0]))
     let audit = AuditLog(logger: logger, clock: runtime.clock)
@@ -283,7 +283,7 @@ package final class ApusNode: Sendable {
       node.gateway.databaseNames(besides: [DatabaseDescriptor.ownName])
     }
     let status = StatusPages(
-      node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, standstills: standstills,
+      node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, stalls: stalls,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       standby: standby, backups: backups, log: log, recent: recent,
       alarms: NodeAlarms(

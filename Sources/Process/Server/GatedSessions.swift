@@ -1,7 +1,7 @@
 import Node
 import Runtime
-import SQL
 import SessionState
+import Sessions
 import Values
 
 /// Lets clients in only once the node knows the cluster: before, it would deny tables that exist.

@@ -1,9 +1,9 @@
 import Executor
 import Node
 import Operations
-import RedisWire
+import RedisServer
 import Runtime
-import SQL
+import Sessions
 
 /// Connects the Redis front to a node, and opens its port if the node has one. With both fronts there, the node takes shipped work.
 struct KeyValueService: Sendable {
@@ -16,7 +16,7 @@ struct KeyValueService: Sendable {
       ShippedWork(
         plans: front.planDecoder(besides: LeaderProgram.decoder), programs: front.programDecoder,
         parts: QueryParts.runner(on: node.gateway, runtime: node.runtime, scheduler: node.scheduler),
-        statements: StandIns.runner(on: node.runtime, by: sessions)))
+        statements: RemoteSessions.runner(on: node.runtime, by: sessions)))
     server = settings.address.port == 0 ? nil : try await RedisServer.start(front, settings: settings)
     front.startSweeping()
   }

@@ -4,7 +4,7 @@ import Histograms
 import Keys
 import Node
 import PostgresWire
-import RedisWire
+import RedisServer
 import SessionRegistry
 import SessionState
 import Standby
@@ -20,7 +20,7 @@ struct MetricsPage {
   var keyValues: RedisCounters
   var sessions: SessionRegistry
   var droppedLogLines: Int
-  var standstills: (count: Int, nanoseconds: UInt64)
+  var stalls: (count: Int, nanoseconds: UInt64)
   var security: SecurityStatus
   var standby: StandbyStatus?
   var backups: BackupStatus
@@ -233,9 +233,9 @@ struct MetricsPage {
       Double(node.runtime.memory.takenBytes))
     page.counter(
       "apus_loop_standstills_total", "Times in which an event loop served nobody for 200 ms or more.",
-      Double(standstills.count))
+      Double(stalls.count))
     page.counter(
-      "apus_loop_standstill_seconds_total", "How long these took together.", Double(standstills.nanoseconds) / 1e9)
+      "apus_loop_standstill_seconds_total", "How long these took together.", Double(stalls.nanoseconds) / 1e9)
     let compactions = node.compactor.counters
     page.counter("apus_compactions_total", "Stores rewritten to be rid of garbage.", Double(compactions.completed))
     page.counter("apus_compactions_failed_total", "Rewrites that failed.", Double(compactions.failed))

@@ -1,6 +1,6 @@
 import Logging
-import SQL
 import SessionState
+import Sessions
 
 extension ReplayReport {
   func write(to logger: Logger) {

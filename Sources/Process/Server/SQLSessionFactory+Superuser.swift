@@ -1,6 +1,6 @@
 import Runtime
-import SQL
 import SessionState
+import Sessions
 import Values
 
 extension SQLSessionFactory {

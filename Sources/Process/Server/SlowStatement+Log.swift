@@ -1,5 +1,5 @@
 import Logging
-import SQL
+import Sessions
 
 extension SlowStatement {
   func write(to logger: Logger) {

@@ -5,7 +5,7 @@ import Foundation
 import Keys
 import Node
 import PostgresWire
-import RedisWire
+import RedisServer
 import Runtime
 import Schema
 import SessionRegistry
@@ -20,7 +20,7 @@ struct StatusPages: Sendable {
   var sql: PostgresServer
   var keyValues: RedisCounters
   var sessions: SessionRegistry
-  var standstills: Standstills
+  var stalls: Stalls
   var spillSpace: SpillSpace?
   var faultSwitches: [String]
   var security: SecurityStatus
@@ -49,7 +49,7 @@ struct StatusPages: Sendable {
         status: 200, contentType: "text/plain; version=0.0.4; charset=utf-8",
         body: await MetricsPage(
           node: node, sql: sql, keyValues: keyValues, sessions: sessions, droppedLogLines: log.droppedCount,
-          standstills: standstills.counts,
+          stalls: stalls.counts,
           security: security, standby: await standbyStatus(), backups: backups.status,
           started: started, spans: await traces?.exporter.counts, schedules: await alarms.upkeep.reports(),
           api: api?.counts

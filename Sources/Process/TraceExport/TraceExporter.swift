@@ -94,7 +94,7 @@ package actor TraceExporter {
   }
 
   private func sendBatch() async {
-    let request = ExportRequest(resource: resource, spans: queue.take(Self.batchSpansMax), clockOffset: currentOffset())
+    let request = TraceExportRequest(resource: resource, spans: queue.take(Self.batchSpansMax), clockOffset: currentOffset())
     var pauses = Self.retryPausesNanoseconds[...]
     while true {
       switch await post(request) {
@@ -127,7 +127,7 @@ package actor TraceExporter {
     logger.warning("the collector objects to spans", metadata: ["rejected": "\(rejected)", "reason": "\(message)"])
   }
 
-  private func post(_ request: ExportRequest) async -> CollectorConnection.Outcome {
+  private func post(_ request: TraceExportRequest) async -> CollectorConnection.Outcome {
     await withCheckedContinuation { continuation in
       worker.submit(on: loop) { [connection] in
         connection.post(request.encoded()) { self.isStopped }

@@ -171,7 +171,7 @@ struct IndexBuild {
     try await changes.scan(table, scope: scope, finished: { count, _ in activity.read(count) }, adding(to: relation))
   }
 
-  private func adding(to relation: TableID) -> LockedScan.Body {
+  private func adding(to relation: TableID) -> LockedBatches.Body {
     { (rows, table, transaction) throws(SQLError) in
       guard let index = table.index(relation: relation), let target = changes.catalog.tables[relation] else {
         throw SQLError(.undefinedObject, "the index was dropped by another statement")

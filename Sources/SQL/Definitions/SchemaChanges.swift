@@ -197,8 +197,8 @@ package struct SchemaChanges: Sendable {
     }.value
   }
 
-  func lockedScan(of table: TableID) -> LockedScan {
-    LockedScan(dataPlane: dataPlane, loop: loop, table: table, batchRowsMax: limits.insertBatchRows, deadline: deadline)
+  func lockedScan(of table: TableID) -> LockedBatches {
+    LockedBatches(dataPlane: dataPlane, loop: loop, table: table, batchRowsMax: limits.insertBatchRows, deadline: deadline)
   }
 
   /// Goes over all rows of a table, for what must become true of them while others write, or in the transaction, while
@@ -207,7 +207,7 @@ package struct SchemaChanges: Sendable {
   func scan(
     _ table: TableID, scope: PartitionScope? = nil,
     finished: @escaping @Sendable (_ rowCount: Int, _ isLastOfTablet: Bool) -> Void = { _, _ in },
-    _ body: @escaping LockedScan.Body
+    _ body: @escaping LockedBatches.Body
   ) async throws(SQLError) {
     guard let transaction else {
       return try await lockedScan(of: table).run(finished: finished, body)

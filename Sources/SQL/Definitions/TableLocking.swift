@@ -77,9 +77,9 @@ struct TableLocking: Sendable {
     defer { transaction.setLockTimeout(milliseconds: changes.options.lockTimeoutMilliseconds) }
     for (place, table) in tables.enumerated() {
       // A claim lasts only for a moment. A writer that has got in since may be waiting for one of the locks.
-      let patience = place == 0 ? timeout : min(timeout, Self.claimNanoseconds.lowerBound)
+      let wait = place == 0 ? timeout : min(timeout, Self.claimNanoseconds.lowerBound)
       let rest = Array(tables[place...])
-      guard await claim(rest, within: patience) else { return false }
+      guard await claim(rest, within: wait) else { return false }
       // The lock may take longer than the claim lasts, and would then make a writer fail that has got in.
       let renewal = changes.loop.spawn {
         while await changes.loop.sleep(nanoseconds: Self.renewalNanoseconds) { _ = await ingester.claim(rest) }

@@ -129,7 +129,7 @@ struct TableRewrite {
       throw named(writer.codec.uniqueViolation(by: duplicate.row, writer.format), target)
     }
     while let block = try await rows.nextBlock() {
-      try await Pace.breathe()
+      try await Pace.yieldIfDue()
       for row in try await made(of: block.rows(types: types), for: target) {
         try rules.check(row, evaluation)
         try writer.add(row)

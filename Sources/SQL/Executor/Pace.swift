@@ -5,7 +5,7 @@ import Values
 package enum Pace {
   /// Called once for each batch: lets others run on the same thread, and ends a statement that is to stop.
   /// - Throws: 57014 if its task was cancelled.
-  package static func breathe() async throws(SQLError) {
+  package static func yieldIfDue() async throws(SQLError) {
     try checkCancellation()
     await Task.yield()
   }

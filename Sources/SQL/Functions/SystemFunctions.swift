@@ -85,7 +85,7 @@ extension FunctionLibrary {
       .general { (values, _) throws(SQLError) in
         var writer = ByteWriter()
         for value in values { writer.write(value) }
-        let digest = try Digest.sha256(writer.bytes)
+        let digest = try DigestAlgorithm.sha256(writer.bytes)
         // 0 to 2 have a meaning in PostgreSQL.
         return .oid(max(3, digest.prefix(4).reduce(UInt32(0)) { $0 << 8 | UInt32($1) }))
       })

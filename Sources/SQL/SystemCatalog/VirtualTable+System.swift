@@ -7,7 +7,7 @@ extension VirtualTables {
       RelationCatalog.all + ConstraintCatalog.all + ProgramCatalog.all + ServerCatalog.all
       + PartitionCatalog.all + OwnCatalog.all + RoleCatalog.all + PolicyCatalog.all
     let activity = [
-      ActivityView.activity, TransactionViews.locks, TransactionViews.transactions, HistoryHoldView.holds,
+      ActivityView.activity, WaitViews.locks, WaitViews.transactions, HistoryHoldView.holds,
       StatisticsView.columns, StatisticsCatalog.objects, StatementsView.statements, ProgressViews.indexes,
       ProgressViews.copies,
     ]
@@ -58,7 +58,7 @@ extension VirtualTable {
     let standard = values
     var columns: [(name: String, type: SQLType)] = relation.columns.map { ($0.name, $0.type) }
     if hasTableOID { columns.append((name: "tableoid", type: .oid)) }
-    let cache = RowCache(source)
+    let cache = SystemRowCache(source)
     self.init(schema: schema, name: name, oid: relation.oid, columns: columns) { input in
       var input = input
       input.choice = keysByPlace.isEmpty ? nil : VirtualTables.Choice(by: keysByPlace, input)

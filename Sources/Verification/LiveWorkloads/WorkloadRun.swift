@@ -72,14 +72,14 @@ package final class WorkloadRun: Sendable {
   private let wantsToStop = Atomic<Bool>(false)
   private let threads = DispatchGroup()
   private let progress: Mutex<Progress>
-  private let set = SetWorkload()
-  private let registers: RegisterWorkload
+  private let set = LiveSetWorkload()
+  private let registers: LiveRegisterWorkload
   private let counters = CounterWorkload()
-  private let bank: BankWorkload
-  private let append: AppendWorkload
-  private let keys: RegisterWorkload
+  private let bank: LiveBankWorkload
+  private let append: LiveAppendWorkload
+  private let keys: LiveRegisterWorkload
   private let multi: MultiWorkload
-  private let constraints: ConstraintWorkload
+  private let constraints: LiveConstraintWorkload
 
   private struct Progress {
     /// When each client last had an answer that something happened, in nanoseconds since the start.
@@ -97,14 +97,14 @@ package final class WorkloadRun: Sendable {
 
   package init(_ options: WorkloadOptions) {
     self.options = options
-    registers = RegisterWorkload(seed: options.seed)
-    bank = BankWorkload(seed: options.seed)
-    append = AppendWorkload(seed: options.seed)
-    constraints = ConstraintWorkload(seed: options.seed)
+    registers = LiveRegisterWorkload(seed: options.seed)
+    bank = LiveBankWorkload(seed: options.seed)
+    append = LiveAppendWorkload(seed: options.seed)
+    constraints = LiveConstraintWorkload(seed: options.seed)
     // Keys of an earlier run must not count.
     let prefix = "workload:\(UUID().uuidString.prefix(8)):"
     (keys, multi) = (
-      RegisterWorkload(seed: options.seed, prefix: prefix), MultiWorkload(seed: options.seed, prefix: prefix)
+      LiveRegisterWorkload(seed: options.seed, prefix: prefix), MultiWorkload(seed: options.seed, prefix: prefix)
     )
     let count = WorkloadKind.allCases.reduce(0) { $0 + options.clients(of: $1) }
     progress = Mutex(
@@ -143,11 +143,11 @@ package final class WorkloadRun: Sendable {
 
   private func schema(of kind: WorkloadKind) -> [String] {
     switch kind {
-    case .set: SetWorkload.schema
+    case .set: LiveSetWorkload.schema
     case .register: SQLRegisters.schema
     case .counter: CounterWorkload.schema
-    case .bank: BankWorkload.schema
-    case .append: AppendWorkload.schema
+    case .bank: LiveBankWorkload.schema
+    case .append: LiveAppendWorkload.schema
     case .constraints: constraints.schema
     case .kv, .multi: []
     }

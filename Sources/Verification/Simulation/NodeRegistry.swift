@@ -1,5 +1,5 @@
 import Node
-import RedisWire
+import RedisServer
 import Synchronization
 
 /// Which nodes run, and which clients wait for an answer of each: what clients and the driver of a world share.

@@ -2,7 +2,7 @@ import Logging
 import Node
 import Operations
 import Runtime
-import SQL
+import Sessions
 import Synchronization
 import Values
 

@@ -40,9 +40,9 @@ package struct SimulatedClient: Sendable {
 
   package func think(maxNanoseconds: UInt64) async { await loop.sleep(nanoseconds: random(below: maxNanoseconds)) }
 
-  /// Sends a request to any running node and waits for its answer, for as long as this client has patience.
+  /// Sends a request to any running node and waits for its answer, for as long as this client has timeout.
   package func ask<Value: Sendable>(
-    patienceNanoseconds: UInt64 = 6_000_000_000, _ body: @escaping @Sendable (NodeCore) async throws(SQLError) -> Value
+    timeoutNanoseconds: UInt64 = 6_000_000_000, _ body: @escaping @Sendable (NodeCore) async throws(SQLError) -> Value
   ) async -> Reply<Value> {
     // The way there takes time: the node may be gone when the request arrives.
     await loop.sleep(nanoseconds: 20_000 + random(below: 500_000))
@@ -51,13 +51,13 @@ package struct SimulatedClient: Sendable {
     let node = running[Int(random(below: UInt64(running.count)))]
     guard let core = registry.core(of: node) else { return .notSent }
     // Some connections break early, and the node hears of it as a cancel.
-    let patience = oneIn(20) ? random(below: 50_000_000) : patienceNanoseconds
-    return await ask(core, patienceNanoseconds: patience, body)
+    let timeout = oneIn(20) ? random(below: 50_000_000) : timeoutNanoseconds
+    return await ask(core, timeoutNanoseconds: timeout, body)
   }
 
   /// The same for a request that has arrived at a node.
   func ask<Value: Sendable>(
-    _ core: NodeCore, patienceNanoseconds patience: UInt64,
+    _ core: NodeCore, timeoutNanoseconds timeout: UInt64,
     _ body: @escaping @Sendable (NodeCore) async throws(SQLError) -> Value
   ) async -> Reply<Value> {
     let node = Int(core.identity.node.rawValue)
@@ -78,7 +78,7 @@ package struct SimulatedClient: Sendable {
       let waiter = registry.wait(for: node) { [loop] in
         loop.schedule(after: wayBack) { pending.finish(.unknown) }
       }
-      let timer = loop.schedule(after: patience) {
+      let timer = loop.schedule(after: timeout) {
         if pending.finish(.unknown) { task.cancel() }
       }
       pending.whenFinished { [registry] in
@@ -89,7 +89,7 @@ package struct SimulatedClient: Sendable {
   }
 }
 
-/// An answer that comes once: from the node, from its crash, or when patience is over.
+/// An answer that comes once: from the node, from its crash, or when timeout is over.
 private final class PendingReply<Value: Sendable>: Sendable {
   private struct State {
     var continuation: CheckedContinuation<SimulatedClient.Reply<Value>, Never>?

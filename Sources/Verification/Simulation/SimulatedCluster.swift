@@ -5,11 +5,11 @@ import Keys
 import Logging
 import Node
 import Operations
-import RedisWire
+import RedisServer
 import Runtime
-import SQL
 import Scheduling
 import Schema
+import Sessions
 import Storage
 import Synchronization
 import Tablet
@@ -282,7 +282,7 @@ package final class SimulatedCluster {
           ShippedWork(
             plans: front.planDecoder(besides: LeaderProgram.decoder), programs: front.programDecoder,
             parts: QueryParts.runner(on: core.gateway, runtime: runtime, scheduler: core.scheduler),
-            statements: StandIns.runner(on: runtime, by: sessions)))
+            statements: RemoteSessions.runner(on: runtime, by: sessions)))
         if runsJobs { CronWorkload.startUpkeep(on: core, sessions) }
         registry.started(core, with: front, as: node, start: start)
       } catch {

@@ -1,7 +1,7 @@
 import Node
 import Runtime
-import SQL
 import SessionState
+import Sessions
 import Synchronization
 import Values
 
@@ -30,7 +30,7 @@ package final class SimulatedConnection: Sendable {
     guard !running.isEmpty else { return nil }
     node = running[Int(choice % UInt64(running.count))]
     guard let core = client.registry.core(of: node) else { return nil }
-    let reply = await client.ask(core, patienceNanoseconds: 2_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(core, timeoutNanoseconds: 2_000_000_000) { core throws(SQLError) in
       try await core.openSession(timeout: "\(Self.timeoutSeconds)s", connection: number)
     }
     guard case .answer(let session) = reply else { return nil }
@@ -45,8 +45,8 @@ package final class SimulatedConnection: Sendable {
     // A client learns of a dead node only when it has sent its statement.
     guard client.registry.core(of: node) === core else { return .unknown }
     state.withLock { $0.isBusy = true }
-    let patience = 2 * Self.timeoutSeconds * 1_000_000_000
-    return await client.ask(core, patienceNanoseconds: patience) { [self] _ throws(SQLError) in
+    let timeout = 2 * Self.timeoutSeconds * 1_000_000_000
+    return await client.ask(core, timeoutNanoseconds: timeout) { [self] _ throws(SQLError) in
       defer { update { $0.isBusy = false } }
       return try await session.answer(to: sql)
     }

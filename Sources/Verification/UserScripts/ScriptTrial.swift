@@ -83,7 +83,7 @@ package struct ScriptTrial: Sendable {
     let lines =
       ["seed \(seed) breaks the check at \(finding.check.place), with \(count) request\(count == 1 ? "" : "s"):", ""]
       + workload.history.lines(until: finding.nanoseconds) + [
-        "", "\(History.line(of: finding.check.sql))  -- \(finding.rows)",
+        "", "\(ScriptHistory.line(of: finding.check.sql))  -- \(finding.rows)",
       ]
     throw Violation(place: finding.check.place, requestCount: count, description: lines.joined(separator: "\n"))
   }

@@ -1,7 +1,7 @@
 import CatalogChanges
 import Node
 import Runtime
-import SQL
+import Sessions
 import Simulation
 import Synchronization
 import Values
@@ -26,7 +26,7 @@ final class ScriptWorkload: Workload {
   }
 
   let tables: [NewTable] = []
-  let history = History()
+  let history = ScriptHistory()
   private let trial: ScriptTrial
   private let schedule: Schedule
   private let variables: [String: BenchValue]
@@ -88,7 +88,7 @@ final class ScriptWorkload: Workload {
       }
       guard result.rows.isEmpty else {
         throw noted(
-          ScriptError("the check yields rows before any script has run: \(History.text(of: result))", at: check.place))
+          ScriptError("the check yields rows before any script has run: \(ScriptHistory.text(of: result))", at: check.place))
       }
     }
     try cluster.run(on: 1) { _ in await session.terminate() }
@@ -130,8 +130,8 @@ final class ScriptWorkload: Workload {
       defer { connection.close() }
       let verb = attempt == 1 ? "runs" : "retries"
       history.note("\(verb) \(script.name) on node \(connection.node)", by: client.name, at: client.now)
-      var run = ScriptRun(request, attempt: attempt, variables: variables, of: client, on: connection, history)
-      do throws(ScriptRun.Stop) {
+      var run = ScriptAttempt(request, attempt: attempt, variables: variables, of: client, on: connection, history)
+      do throws(ScriptAttempt.Stop) {
         try await run.run(script)
         return ScriptTrial.completed
       } catch {
@@ -165,7 +165,7 @@ final class ScriptWorkload: Workload {
 
   private func judge(_ answer: QueryAnswer, of check: PlacedStatement, at nanoseconds: UInt64) {
     guard let result = answer.results.last, !result.rows.isEmpty else { return }
-    let finding = Finding(check: check, rows: History.text(of: result), nanoseconds: nanoseconds)
+    let finding = Finding(check: check, rows: ScriptHistory.text(of: result), nanoseconds: nanoseconds)
     state.withLock { $0.finding = $0.finding ?? finding }
   }
 

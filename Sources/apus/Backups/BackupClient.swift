@@ -1,6 +1,6 @@
 import Backups
+import Crypto
 import Foundation
-import Passwords
 import PostgresClient
 import Synchronization
 import Values

@@ -57,20 +57,20 @@ struct RealLoopTests {
   }
 
   @Test("A loop that served nobody for long is noticed, with what it computed meanwhile")
-  func standstill() async {
-    let seen = Mutex<[Standstill]>([])
-    let runtime = RealRuntime.make(loops: 1) { standstill in seen.withLock { $0.append(standstill) } }
+  func stall() async {
+    let seen = Mutex<[Stall]>([])
+    let runtime = RealRuntime.make(loops: 1) { stall in seen.withLock { $0.append(stall) } }
     let clock = ContinuousClock()
     await withCheckedContinuation { done in
       runtime.loops[0].execute {
-        let end = clock.now + .nanoseconds(Standstill.nanosecondsMin + 1_000_000)
+        let end = clock.now + .nanoseconds(Stall.nanosecondsMin + 1_000_000)
         while clock.now < end {}
         done.resume()
       }
     }
     await runtime.shutdown()
-    let standstill = seen.withLock { $0 }.first
-    #expect(standstill.map { $0.nanoseconds > Standstill.nanosecondsMin && $0.computedNanoseconds > 0 } == true)
+    let stall = seen.withLock { $0 }.first
+    #expect(stall.map { $0.nanoseconds > Stall.nanosecondsMin && $0.computedNanoseconds > 0 } == true)
   }
 
   @Test("Work runs in the order in which it was given, from any thread")

@@ -1,4 +1,4 @@
-import Passwords
+import Crypto
 import TestSupport
 import Testing
 

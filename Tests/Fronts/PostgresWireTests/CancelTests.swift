@@ -1,6 +1,6 @@
 import NIOCore
 import PostgresWire
-import SQL
+import Sessions
 import Synchronization
 import Testing
 import Values

@@ -1,8 +1,8 @@
 import PostgresWire
 import Runtime
-import SQL
 import SessionRegistry
 import SessionState
+import Sessions
 import Synchronization
 import Values
 

@@ -1,7 +1,7 @@
+import Crypto
 import Foundation
 import Logging
 import NIOCore
-import Passwords
 import PostgresWire
 import Runtime
 import Security

@@ -2,7 +2,7 @@ import NIOCore
 import NIOPosix
 import PostgresWire
 import Runtime
-import SQL
+import Sessions
 import Testing
 
 /// Real sockets, real loops.

@@ -308,7 +308,7 @@ struct StoryTests {
     settings.electionTicks = 5
     func heartbeat(_ round: UInt64) -> Message.Body { .heartbeat(Heartbeat(commit: .zero, round: round, horizon: 0)) }
     /// The ticks after the leader's last message until the replica asks for votes.
-    func patience(of id: UInt64, heardAgain: Bool = false) -> Int {
+    func timeout(of id: UInt64, heardAgain: Bool = false) -> Int {
       var replica = Replica(id, settings: settings)
       replica.receive(heartbeat(1), term: 1, from: 1, at: start)
       replica.persist()
@@ -324,8 +324,8 @@ struct StoryTests {
       }
       return .max
     }
-    #expect([patience(of: 2), patience(of: 3)].sorted() == [6, 7], "one after the other")
-    #expect([patience(of: 2, heardAgain: true), patience(of: 3, heardAgain: true)].sorted() == [6, 7])
+    #expect([timeout(of: 2), timeout(of: 3)].sorted() == [6, 7], "one after the other")
+    #expect([timeout(of: 2, heardAgain: true), timeout(of: 3, heardAgain: true)].sorted() == [6, 7])
   }
 
   @Test("A late heartbeat does not take back a pre-vote, unless the candidate stays away", arguments: [true, false])

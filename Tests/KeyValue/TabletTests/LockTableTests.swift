@@ -19,7 +19,7 @@ struct LockTableTests {
     ) -> Bool {
       defer { table.checkInvariants() }
       return table.acquire(
-        LockTable.Wish(keys: keys, strength: strength), request: request, owner: request / 10,
+        LockRequest(keys: keys, strength: strength), request: request, owner: request / 10,
         holdsWhileWaiting: holdsWhileWaiting, statement: statement)
     }
 
@@ -95,12 +95,12 @@ struct LockTableTests {
   func skipLocked() {
     let story = Story()
     #expect(story.ask(10, [Self.a], .share))
-    let wish = LockTable.Wish(keys: [Self.a, Self.b], strength: .share)
-    #expect(story.table.free(wish, for: 2) == [Self.a, Self.b])
+    let wanted = LockRequest(keys: [Self.a, Self.b], strength: .share)
+    #expect(story.table.free(wanted, for: 2) == [Self.a, Self.b])
     #expect(!story.ask(20, [Self.a], .update))
-    #expect(story.table.free(wish, for: 3) == [Self.b])
-    #expect(story.table.free(wish, for: 1) == [Self.a, Self.b])
-    #expect(story.table.holders(against: wish, for: 3)?.owners == [2])
+    #expect(story.table.free(wanted, for: 3) == [Self.b])
+    #expect(story.table.free(wanted, for: 1) == [Self.a, Self.b])
+    #expect(story.table.holders(against: wanted, for: 3)?.owners == [2])
   }
 
   @Test("name who is in the way, through those who hold nothing and report nothing")
@@ -185,14 +185,14 @@ struct LockTableTests {
       switch random.below(8) {
       case 0..<4 where !waiting.contains(owner):
         let keys = (0..<UInt8(6)).filter { _ in random.oneIn(2) }.map { [$0] }
-        let wish = LockTable.Wish(keys: keys, strength: RowLockStrength.allCases[Int(random.below(4))])
+        let wanted = LockRequest(keys: keys, strength: RowLockStrength.allCases[Int(random.below(4))])
         for key in keys {
           for (holder, strength) in elsewhere[key[0], default: [:]].sorted(by: { $0.key < $1.key }) {
             table.adopt(key, strength, of: holder)
           }
         }
-        let isGranted = table.acquire(wish, request: request, owner: owner, holdsWhileWaiting: true)
-        #expect(isGranted == whole.acquire(wish, request: request, owner: owner, holdsWhileWaiting: true), "\(seed)")
+        let isGranted = table.acquire(wanted, request: request, owner: owner, holdsWhileWaiting: true)
+        #expect(isGranted == whole.acquire(wanted, request: request, owner: owner, holdsWhileWaiting: true), "\(seed)")
         if !isGranted { waiting.insert(owner) }
       case 4..<7:
         let key = [UInt8(random.below(6))]
@@ -262,12 +262,12 @@ struct LockTableTests {
         asked[owner]?.removeAll { $0.statement > mark }
       } else {
         let keys = (0..<UInt8(6)).filter { _ in random.oneIn(3) }.map { [$0] }
-        let wish = LockTable.Wish(keys: keys, strength: RowLockStrength.allCases[Int(random.below(4))])
-        guard table.holders(against: wish, for: owner) == nil else { continue }
+        let wanted = LockRequest(keys: keys, strength: RowLockStrength.allCases[Int(random.below(4))])
+        guard table.holders(against: wanted, for: owner) == nil else { continue }
         let isGranted = table.acquire(
-          wish, request: request, owner: owner, holdsWhileWaiting: true, statement: last + 1)
+          wanted, request: request, owner: owner, holdsWhileWaiting: true, statement: last + 1)
         #expect(isGranted, "\(seed)")
-        asked[owner, default: []].append((last + 1, keys, wish.strength))
+        asked[owner, default: []].append((last + 1, keys, wanted.strength))
       }
       table.checkInvariants()
       for (owner, statements) in asked {
@@ -342,7 +342,7 @@ struct LockTableTests {
         let (owner, key) = (1 + random.below(6), UInt8(random.below(3)))
         let strength = RowLockStrength.allCases[Int(random.below(4))]
         let isGranted = table.acquire(
-          LockTable.Wish(keys: [[key]], strength: strength), request: request, owner: owner, holdsWhileWaiting: true)
+          LockRequest(keys: [[key]], strength: strength), request: request, owner: owner, holdsWhileWaiting: true)
         #expect(isGranted == model.ask(request, owner, key, strength), "\(seed), request \(request)")
       case 6..<9:
         let owner = 1 + random.below(6)
@@ -362,21 +362,21 @@ struct LockTableTests {
     var random = SeededRandom(seed: seed.value)
     var table = LockTable()
     /// By owner: what it waits for. One request each at a time; odd owners are writes outside of transactions.
-    var waiting: [UInt64: (request: UInt64, wish: LockTable.Wish)] = [:]
+    var waiting: [UInt64: (request: UInt64, wanted: LockRequest)] = [:]
     var busy: Set<UInt64> = []
 
-    func holds(_ wish: LockTable.Wish, _ owner: UInt64) -> Bool {
-      wish.keys.allSatisfy { key in table.strength(of: owner, on: key).map { $0 >= wish.strength } ?? false }
+    func holds(_ wanted: LockRequest, _ owner: UInt64) -> Bool {
+      wanted.keys.allSatisfy { key in table.strength(of: owner, on: key).map { $0 >= wanted.strength } ?? false }
     }
     func granted(_ requests: [UInt64]) {
       for request in requests {
         guard let owner = waiting.first(where: { $0.value.request == request })?.key,
-          let wish = waiting.removeValue(forKey: owner)?.wish
+          let wanted = waiting.removeValue(forKey: owner)?.wanted
         else {
           Issue.record("\(seed): request \(request) was given locks that it does not wait for")
           continue
         }
-        #expect(holds(wish, owner), "\(seed): request \(request) has not all its locks")
+        #expect(holds(wanted, owner), "\(seed): request \(request) has not all its locks")
       }
     }
 
@@ -385,12 +385,12 @@ struct LockTableTests {
       let isStatement = owner % 2 == 1
       if waiting[owner] == nil, !(isStatement && busy.contains(owner)), random.below(3) > 0 {
         let keys = (0..<UInt8(5)).filter { _ in random.oneIn(2) }.map { [$0] }
-        let wish = LockTable.Wish(keys: keys, strength: RowLockStrength.allCases[Int(random.below(4))])
+        let wanted = LockRequest(keys: keys, strength: RowLockStrength.allCases[Int(random.below(4))])
         busy.insert(owner)
-        if table.acquire(wish, request: request, owner: owner, holdsWhileWaiting: !isStatement) {
-          #expect(holds(wish, owner), "\(seed): request \(request) has not all its locks")
+        if table.acquire(wanted, request: request, owner: owner, holdsWhileWaiting: !isStatement) {
+          #expect(holds(wanted, owner), "\(seed): request \(request) has not all its locks")
         } else {
-          waiting[owner] = (request, wish)
+          waiting[owner] = (request, wanted)
         }
       } else if waiting[owner] == nil || random.oneIn(4) {
         waiting[owner] = nil

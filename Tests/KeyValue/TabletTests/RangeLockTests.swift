@@ -18,7 +18,7 @@ struct RangeLockTests {
     for step in UInt32(10)...110 {
       let owner = 1 + random.below(3)
       let keys = Self.keys.dropFirst(Int(random.below(40))).prefix(8).filter { _ in !random.oneIn(3) }
-      let wish = LockTable.Wish(keys: keys, strength: RowLockStrength.allCases[Int(random.below(4))])
+      let wanted = LockRequest(keys: keys, strength: RowLockStrength.allCases[Int(random.below(4))])
       func both(_ change: (inout LockTable) -> [UInt64]) {
         let granted = change(&single)
         #expect(change(&ranged) == granted, "\(seed), step \(step)")
@@ -34,15 +34,15 @@ struct RangeLockTests {
         let spilled = Self.keys.filter { single.strength(of: owner, on: $0) != nil && !random.oneIn(5) }.prefix(7)
         both {
           $0.keepForGood(owner)
-          $0.giveUp(spilled.map { ($0, wish.strength) }, of: owner)
+          $0.giveUp(spilled.map { ($0, wanted.strength) }, of: owner)
           return []
         }
       default:
         func acquire(in table: inout LockTable) -> Bool {
-          table.acquire(wish, request: UInt64(step), owner: owner, holdsWhileWaiting: true, statement: step)
+          table.acquire(wanted, request: UInt64(step), owner: owner, holdsWhileWaiting: true, statement: step)
         }
-        ranged.dissolveRanges(meeting: wish)
-        let isRange = ranged.acquireRange(wish, owner: owner, statement: step)
+        ranged.dissolveRanges(meeting: wanted)
+        let isRange = ranged.acquireRange(wanted, owner: owner, statement: step)
         let (isGranted, expected) = (isRange || acquire(in: &ranged), acquire(in: &single))
         #expect(isGranted == expected, "\(seed), step \(step)")
         if isRange { rangeCount += 1 }

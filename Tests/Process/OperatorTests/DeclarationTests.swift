@@ -1,5 +1,5 @@
+import Crypto
 import Operator
-import Passwords
 import Testing
 
 @Suite struct DeclarationTests {

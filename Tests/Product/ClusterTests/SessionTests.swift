@@ -6,7 +6,7 @@ import Testing
 /// What one node's client sees of other nodes' transactions and sessions, and does to them.
 extension ClusterTests {
   /// Two sessions on nodes 1 and 2, the second of which waits for a row of the first, and one on node 3 that looks on.
-  private struct Standstill {
+  private struct Stall {
     let cluster: LocalCluster
     let holder: PostgresConnection
     let waiter: PostgresConnection
@@ -133,7 +133,7 @@ extension ClusterTests {
 
   @Test("Every node says who holds, who waits, and for whom")
   func openTransactions() throws {
-    let scene = try Standstill(table: "held")
+    let scene = try Stall(table: "held")
     let (holder, waiter) = (scene.holderID, scene.waiterID)
     #expect(
       try scene.rows(
@@ -216,7 +216,7 @@ extension ClusterTests {
 
   @Test("A session is cancelled and ended from another node")
   func signals() throws {
-    let scene = try Standstill(table: "signalled")
+    let scene = try Stall(table: "signalled")
     #expect(try scene.rows("SELECT pg_cancel_backend(\(scene.waiterID))") == [["t"]])
     #expect(scene.waitersError() == "57014")
     #expect(try scene.rows("SELECT pg_terminate_backend(\(scene.holderID))") == [["t"]])
@@ -234,7 +234,7 @@ extension ClusterTests {
 
   @Test("A client's cancel request may come to any node, and needs the secret")
   func cancelRequests() throws {
-    let scene = try Standstill(table: "cancelled")
+    let scene = try Stall(table: "cancelled")
     // A session by hand, as a client library does not show its secret.
     let socket = try Wire.Socket(port: scene.cluster.sqlPort)
     socket.send(Wire.startup())

@@ -1,8 +1,8 @@
 import Coding
 import Keys
 import Operations
-import SQL
 import Schema
+import Sessions
 import Tablet
 import Transactions
 import Values
@@ -18,7 +18,7 @@ extension Sample {
     }
     func joined(_ parts: [UInt8]...) -> [UInt8] { Array(parts.joined()) }
     // Tablet 7 without an epoch or a split, and with statement 4. Sequence 9 with the value 13.
-    let stake: [UInt8] = [7, 0, 4, 0]
+    let lentParticipant: [UInt8] = [7, 0, 4, 0]
     let values: [UInt8] = [1, 9, 1, 26]
     let counter = joined([9], written { $0.write(StorageID(table: 2)) })
     let sent = joined(
@@ -30,9 +30,9 @@ extension Sample {
       [1], written { $0.write("40001") }, written { $0.write("m") }, [4, 1], [UInt8](repeating: 0, count: 8), [0, 0],
       written { $0.write([] as [Row]) }, [0, 0, 0, 0, 0, 0])
     let loan = joined(
-      [7, 9], written { $0.write(id) }, [IsolationLevel.readCommitted.rawValue, 0, 0, 4, 10, 1], stake, [1, 12, 2],
+      [7, 9], written { $0.write(id) }, [IsolationLevel.readCommitted.rawValue, 0, 0, 4, 10, 1], lentParticipant, [1, 12, 2],
       values, [1, 1])
-    let footprint = joined([5, 1], stake, [0, 40, 1, 0, 1, 8, 1], [1, 8, 3], [0, 0, 0])
+    let footprint = joined([5, 1], lentParticipant, [0, 40, 1, 0, 1, 8, 1], [1, 8, 3], [0, 0, 0])
     let returned = joined([0, 1, 1, 1, 1], footprint, [0, 0], values, [1], [3, 0])
     var commit = CommitStep(
       id: RequestID(client: 3, sequence: 12), floor: 2, lastKept: 5, participants: [], after: .zero)

@@ -1,7 +1,7 @@
 import Coding
 import Keys
 import RedisFiles
-import RedisWire
+import RedisServer
 import Schema
 import Values
 

@@ -1,6 +1,6 @@
 import Foundation
-import SQL
 import SessionState
+import Sessions
 import Synchronization
 import Testing
 import Values

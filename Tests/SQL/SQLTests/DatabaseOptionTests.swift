@@ -1,6 +1,6 @@
 import Keys
-import SQL
 import SessionState
+import Sessions
 import Testing
 import Values
 

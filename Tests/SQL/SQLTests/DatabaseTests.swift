@@ -1,5 +1,5 @@
-import SQL
 import SessionState
+import Sessions
 import Testing
 import Values
 

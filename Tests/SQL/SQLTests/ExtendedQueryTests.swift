@@ -1,5 +1,5 @@
-import SQL
 import Schema
+import Sessions
 import Synchronization
 import Testing
 import Values

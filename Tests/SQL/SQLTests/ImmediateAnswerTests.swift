@@ -1,5 +1,5 @@
-import SQL
 import Schema
+import Sessions
 import Testing
 import Values
 

@@ -1,5 +1,5 @@
-import SQL
 import Schema
+import Sessions
 import Testing
 
 /// A planned selection of keys must never change what a condition yields.

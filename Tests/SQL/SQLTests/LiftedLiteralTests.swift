@@ -1,7 +1,7 @@
 import Foundation
 import Keys
-import SQL
 import SessionState
+import Sessions
 import TestSupport
 import Testing
 

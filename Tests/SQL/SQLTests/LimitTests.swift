@@ -1,7 +1,7 @@
 import Executor
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
-import Passwords
-import SQL
+import Crypto
 import Schema
 import SessionState
+import Sessions
 import Synchronization
 import Syntax
 import Testing

@@ -7,7 +7,7 @@ import Values
 /// Run with `APUS_REWRITE_SCRIPTS=1` to write the page.
 @Suite struct MissingPageTests {
   static let page = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(path: "../../../Sources/SQL/SQL/SQL.docc/Missing.md").standardized
+    .appending(path: "../../../Sources/SQL/Sessions/Sessions.docc/Missing.md").standardized
   /// They work, but need a cluster or rows of the catalog.
   static let unasked = ["pg_export_snapshot", "_pg_truetypid", "_pg_truetypmod"]
 

@@ -1,5 +1,5 @@
 import Glibc
-import SQL
+import Sessions
 import Testing
 
 /// The smallest statements that once had wrong answers, or stopped a node.

@@ -1,6 +1,6 @@
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Testing
 
 @Suite struct PolicyAuthorTests {

@@ -1,5 +1,5 @@
 import Runtime
-import SQL
+import Sessions
 import Testing
 
 @Suite("The memory of sessions")

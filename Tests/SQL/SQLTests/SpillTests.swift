@@ -1,7 +1,7 @@
 import Executor
 import Foundation
 import Runtime
-import SQL
+import Sessions
 import Testing
 
 @Suite("Queries that need more than their memory", .timeLimit(.minutes(2)))

@@ -1,6 +1,6 @@
-import SQL
 import Schema
 import SessionRegistry
+import Sessions
 import Synchronization
 import Testing
 import Values

@@ -1,6 +1,6 @@
 import Foundation
 import Keys
-import SQL
+import Sessions
 import TestSupport
 import Testing
 

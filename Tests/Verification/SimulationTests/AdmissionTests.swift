@@ -1,10 +1,10 @@
 import Keys
 import Node
-import RedisWire
+import RedisServer
 import Runtime
-import SQL
 import Scheduling
 import Schema
+import Sessions
 import Simulation
 import Synchronization
 import Tablet

@@ -1,8 +1,8 @@
 import Node
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Simulation
 import Tablet
 import Testing

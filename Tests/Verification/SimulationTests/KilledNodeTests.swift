@@ -1,7 +1,7 @@
 import Node
 import Operations
-import SQL
 import Schema
+import Sessions
 import Simulation
 import Tablet
 import Testing

@@ -18,7 +18,7 @@ struct LateRequestTests {
     let mark = transaction.mark()
     cluster.world.network.partition([[leader], cluster.members.filter { $0 != leader }])
     #expect(throws: SQLError.self) {
-      try cluster.run(on: asker) { try await $0.insert(2, into: "b", transaction, patience: 300_000_000) }
+      try cluster.run(on: asker) { try await $0.insert(2, into: "b", transaction, timeout: 300_000_000) }
     }
     cluster.world.network.heal()
     cluster.world.advance(nanoseconds: 5_000_000_000)
@@ -104,13 +104,13 @@ struct LateRequestTests {
 
 extension NodeCore {
   fileprivate func insert(
-    _ key: Int64, into name: String, _ transaction: any Transaction, patience: UInt64 = 10_000_000_000
+    _ key: Int64, into name: String, _ transaction: any Transaction, timeout: UInt64 = 10_000_000_000
   ) async throws(SQLError) {
     let table = try PairTable(name, at: self).table
     _ = try await transaction.write(
       TableMutation(
         table: table.id, schemaVersion: table.version,
         mutation: .insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail), returning: nil),
-      deadline: Deadline(nanoseconds: runtime.clock.monotonicNanoseconds() + patience))
+      deadline: Deadline(nanoseconds: runtime.clock.monotonicNanoseconds() + timeout))
   }
 }

@@ -1,4 +1,4 @@
-import RedisWire
+import RedisServer
 import Simulation
 import Testing
 import Values

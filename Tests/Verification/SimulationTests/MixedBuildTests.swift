@@ -1,6 +1,6 @@
 import Keys
 import Node
-import RedisWire
+import RedisServer
 import Simulation
 import Tablet
 import Testing

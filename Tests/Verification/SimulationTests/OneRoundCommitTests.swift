@@ -1,8 +1,8 @@
 import Backups
 import Logging
 import Node
-import SQL
 import Schema
+import Sessions
 import Simulation
 import Tablet
 import Testing

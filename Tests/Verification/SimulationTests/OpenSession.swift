@@ -1,6 +1,6 @@
 import Node
 import Operations
-import SQL
+import Sessions
 import Simulation
 import Traces
 import Values

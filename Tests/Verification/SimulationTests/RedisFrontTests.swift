@@ -1,5 +1,5 @@
 import Node
-import RedisWire
+import RedisServer
 import Runtime
 import Simulation
 import Synchronization

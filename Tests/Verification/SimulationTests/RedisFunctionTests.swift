@@ -1,7 +1,7 @@
 import Keys
 import Node
 import Operations
-import RedisWire
+import RedisServer
 import Simulation
 import Testing
 

@@ -1,5 +1,5 @@
 import Node
-import RedisWire
+import RedisServer
 import Simulation
 import Testing
 import Values

@@ -1,8 +1,8 @@
 import Node
 import Operations
 import Runtime
-import SQL
 import SessionState
+import Sessions
 import Simulation
 import Testing
 import Values

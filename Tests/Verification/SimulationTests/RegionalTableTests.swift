@@ -1,5 +1,5 @@
 import Runtime
-import SQL
+import Sessions
 import Simulation
 import Testing
 import Values

@@ -2,8 +2,8 @@ import Expressions
 import Keys
 import Node
 import Operations
-import SQL
 import Schema
+import Sessions
 import Simulation
 import Storage
 import Tablet

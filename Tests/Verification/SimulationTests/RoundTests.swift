@@ -1,6 +1,6 @@
 import Node
-import SQL
 import SessionState
+import Sessions
 import Simulation
 import Tablet
 import Testing

@@ -43,7 +43,7 @@ struct RouteTests {
   private static let levels = [nil, "READ COMMITTED", "REPEATABLE READ"]
 
   private static let page = URL(filePath: #filePath).deletingLastPathComponent()
-    .appending(path: "../../../Sources/SQL/SQL/SQL.docc/Routes.md")
+    .appending(path: "../../../Sources/SQL/Sessions/Sessions.docc/Routes.md")
 
   private let cluster: SimulatedCluster
 

@@ -1,7 +1,7 @@
 import Node
 import Operations
-import SQL
 import SessionRegistry
+import Sessions
 import Simulation
 import Testing
 import Values

@@ -47,7 +47,7 @@ struct UnfinishedTests {
   }
 
   @Test("goes on for as long as it takes while its node runs")
-  func patience() throws {
+  func timeout() throws {
     let (cluster, _) = try begin(3)
     // The lock would go with the table's leader.
     let leader = try cluster.leaderOfTable()

@@ -11,7 +11,7 @@ from parts.hosting.hosts import require
 # Each layer with its modules. All other code, such as values, collections and the allocator, counts for the layers that call it.
 LAYERS = {
     "wire": ("PostgresWire", "Transport", "NIOCore", "NIOPosix"),
-    "session": ("SQL", "SessionState", "Syntax", "Binder", "Optimizer", "Scheduling"),
+    "session": ("Sessions", "SessionState", "Syntax", "Binder", "Optimizer", "Scheduling"),
     "tasks": ("Runtime",),
     "operators": ("Executor", "Expressions", "Functions", "Plan", "Pushdown", "Batches"),
     "tablet": ("KeyValueLayer", "Transactions", "Tablet"),
@@ -27,7 +27,7 @@ _MODULES = {f"{len(module)}{module}": layer for layer, modules in LAYERS.items()
 _EXTENSION = re.compile(rf"^\$s\w+?[VOCP]({'|'.join(_MODULES)})E")
 _OWN = re.compile(rf"^\$s({'|'.join(_MODULES)})")
 # The interpreter of functions and triggers lies in the module of sessions, but does an operator's work.
-_ROUTINES = re.compile(r"^\$s3SQL\d+(Routine|Interpreter|Formula|PreparedTrigger|TriggerCalls|RepeatedCalls)")
+_ROUTINES = re.compile(r"^\$s8Sessions\d+(Routine|Interpreter|Formula|PreparedTrigger|TriggerCalls|RepeatedCalls)")
 _TASKS = re.compile(r"^(swift_(task|job|continuation)_|_ZN?L?5swift\d+(AsyncTask|runJob))")
 
 

@@ -11,7 +11,7 @@ INTRODUCTION = """<!-- cluster: --topology cluster/topologies/eu-and-us.yaml -->
 # Refusals
 
 Use this page to look up a statement that Apus refuses, and what to do instead. In each example, the last statement fails.
-[What is missing](../../SQL/SQL/SQL.docc/Missing.md) lists the types, functions and system relations that Apus lacks,
+[What is missing](../../SQL/Sessions/Sessions.docc/Missing.md) lists the types, functions and system relations that Apus lacks,
 and [Limits](Limits.md) has the sizes.
 
 `tools/manual --write-refusals` generates this page from the tests in `tools/parts/examples/refusals.toml`.

@@ -134,7 +134,7 @@ extension NIOConnection {
 }
 
 /// Passes the events of a channel to its connection.
-final class ConnectionHandler: ChannelInboundHandler {
+final class ChannelEventHandler: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
   private let connection: NIOConnection
   /// Called once, when the connection is ready for use.

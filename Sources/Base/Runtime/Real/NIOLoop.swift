@@ -41,11 +41,11 @@ package final class NIOLoop: Loop, @unchecked Sendable {
   private let beat = Beat(phase: .random(in: 0..<1_000_000_000))
   private var armed: (deadline: UInt64, callback: NIOScheduledCallback)?
   private let inbox = Mutex(Inbox())
-  private var watch = StandstillWatch()
-  private let stoodStill: (@Sendable (Standstill) -> Void)?
+  private var watch = StallWatch()
+  private let stoodStill: (@Sendable (Stall) -> Void)?
 
   /// - Parameter stoodStill: told of turns that took long. Runs on the loop.
-  package init(_ eventLoop: any EventLoop, stoodStill: (@Sendable (Standstill) -> Void)? = nil) {
+  package init(_ eventLoop: any EventLoop, stoodStill: (@Sendable (Stall) -> Void)? = nil) {
     self.eventLoop = eventLoop
     self.stoodStill = stoodStill
   }
@@ -124,14 +124,14 @@ package final class NIOLoop: Loop, @unchecked Sendable {
     if !isTurnScheduled { turn() }
   }
 
-  private func tellOfStandstill() {
-    if let stoodStill, let standstill = watch.turnEnded() { stoodStill(standstill) }
+  private func tellOfStall() {
+    if let stoodStill, let stall = watch.turnEnded() { stoodStill(stall) }
   }
 
   private func turn() {
     isTurnScheduled = true
     watch.turnBegins()
-    defer { tellOfStandstill() }
+    defer { tellOfStall() }
     var left = Self.jobsPerTurn
     while left > 0, let work = queue.popFirst() {
       left -= 1
@@ -206,7 +206,7 @@ extension NIOLoop: NIOScheduledCallbackHandler {
     let now = NIODeadline.now().uptimeNanoseconds
     watch.turnBegins()
     while let timer = timers.popDue(now: now) { timer.take()?() }
-    tellOfStandstill()
+    tellOfStall()
     // What the timers wrote leaves with this turn.
     if !isTurnScheduled { turn() }
     timers.dropCancelledFront()

@@ -19,7 +19,7 @@ package struct NIONetwork: Network {
       .childChannelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
           let connection = NIOConnection(channel: channel, loop: loop)
-          try channel.pipeline.syncOperations.addHandler(ConnectionHandler(connection, opened: accept))
+          try channel.pipeline.syncOperations.addHandler(ChannelEventHandler(connection, opened: accept))
         }
       }
     let channel = try await bootstrap.bind(host: address.host, port: address.port).get()
@@ -41,7 +41,7 @@ package struct NIONetwork: Network {
     let initialize = { @Sendable (channel: any Channel) -> EventLoopFuture<NIOConnection> in
       channel.eventLoop.makeCompletedFuture {
         let connection = NIOConnection(channel: channel, loop: loop)
-        try channel.pipeline.syncOperations.addHandler(ConnectionHandler(connection))
+        try channel.pipeline.syncOperations.addHandler(ChannelEventHandler(connection))
         return connection
       }
     }

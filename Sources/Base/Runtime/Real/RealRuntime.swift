@@ -46,7 +46,7 @@ package enum RealRuntime {
   package static func make(
     loops: Int, queries: Int = 0, disturbance: Disturbance = .fromEnvironment(),
     memory: MemoryBudget? = nil,
-    stoodStill: (@Sendable (Standstill) -> Void)? = nil
+    stoodStill: (@Sendable (Stall) -> Void)? = nil
   ) -> Runtime {
     precondition(loops > 0, "a runtime needs a loop")
     widenStacks()

@@ -47,7 +47,7 @@ package final class SimulatedNetwork: @unchecked Sendable {
   private var cuts: Set<Direction> = []
   private var latencies: [Direction: ClosedRange<UInt64>] = [:]
   /// Live connections, both ends, in the order in which they were made.
-  private var endpoints: [SimulatedConnection] = []
+  private var endpoints: [SimulatedConnectionEnd] = []
   private var nextPort = 20_000
 
   init(world: SimulatedWorld) {
@@ -132,7 +132,7 @@ package final class SimulatedNetwork: @unchecked Sendable {
     for endpoint in endpoints where !isCut(from: endpoint.node, to: endpoint.remoteNode) { endpoint.resend() }
   }
 
-  func forget(_ endpoint: SimulatedConnection) {
+  func forget(_ endpoint: SimulatedConnectionEnd) {
     endpoints.removeAll { $0 === endpoint }
   }
 
@@ -185,7 +185,7 @@ package final class SimulatedNetwork: @unchecked Sendable {
         world.schedule(afterTrue: back) { attempt.finish(.failure(.refused)) }
         return
       }
-      let (near, far) = SimulatedConnection.pair(
+      let (near, far) = SimulatedConnectionEnd.pair(
         dialing: attempt.loop, accepting: listener.loop, address: attempt.address, network: self)
       endpoints.append(near)
       endpoints.append(far)
@@ -223,7 +223,7 @@ struct NodeNetwork: Network, @unchecked Sendable {
 /// A connection that is being opened.
 final class ConnectAttempt: @unchecked Sendable {
   // `@unchecked`: confined to the world's one thread.
-  typealias Outcome = Result<SimulatedConnection, NetworkFailure>
+  typealias Outcome = Result<SimulatedConnectionEnd, NetworkFailure>
 
   let address: Address
   let loop: SimulatedLoop

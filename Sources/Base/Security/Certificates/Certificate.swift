@@ -1,5 +1,5 @@
 import CLibSSL
-import Passwords
+import Crypto
 import Runtime
 
 /// An X.509 certificate.

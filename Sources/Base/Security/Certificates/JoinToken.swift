@@ -1,5 +1,5 @@
+import Crypto
 import Foundation
-import Passwords
 
 /// Lets one new node into a cluster, and tells that node which authority to trust.
 ///

@@ -1,5 +1,5 @@
-import SQL
 import Schema
+import Sessions
 import Values
 
 /// `wal2json`. Format 1 has an object for each transaction, and format 2 one for each change.

@@ -1,10 +1,10 @@
 import Executor
 import Keys
 import Runtime
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Synchronization
 import Transactions
 import Values

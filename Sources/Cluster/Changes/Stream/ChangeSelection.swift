@@ -11,11 +11,11 @@ package enum ChangeSelection: Sendable {
   case tables(PublicationDescriptor.Actions, where: @Sendable (TableName) -> Bool)
 
   /// - Returns: nil where no change of a table or a partition is wanted.
-  func route(of leaf: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) -> Route? {
+  func route(of leaf: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) -> ChangeRoute? {
     switch self {
     case .tables(let actions, let isWanted):
       guard isWanted(TableName(schema: leaf.schema, name: leaf.name)) else { return nil }
-      return Route(target: leaf, actions: actions, columns: nil, filters: [(actions, nil)])
+      return ChangeRoute(target: leaf, actions: actions, columns: nil, filters: [(actions, nil)])
     case .publications(let names):
       let all = names.compactMap(catalog.publication).compactMap { catalog.published(leaf, by: $0) }
       func depth(_ use: PublishedTable) -> Int { Array(sequence(first: use.target, next: catalog.parent)).count }
@@ -29,7 +29,7 @@ package enum ChangeSelection: Sendable {
           "cannot use different column lists for table \"\(top.target.schema).\(top.target.name)\" in different publications"
         )
       }
-      return Route(
+      return ChangeRoute(
         target: top.target, actions: all.reduce([]) { $0.union($1.actions) }, columns: lists.first,
         filters: uses.map { ($0.actions, $0.filter) })
     }
@@ -37,7 +37,7 @@ package enum ChangeSelection: Sendable {
 }
 
 /// How the changes of a table or a partition reach the consumer.
-struct Route {
+struct ChangeRoute {
   /// Under whose name they go.
   var target: TableDescriptor
   var actions: PublicationDescriptor.Actions
@@ -54,7 +54,7 @@ struct RowFilter {
   /// Filters are immutable: no time and no setting can show.
   private static let context = EvaluationContext(statementTime: 0, transactionTime: 0)
 
-  init(_ route: Route, over table: TableDescriptor, names: CatalogNames) throws(SQLError) {
+  init(_ route: ChangeRoute, over table: TableDescriptor, names: CatalogNames) throws(SQLError) {
     var conditions: [(PublicationDescriptor.Actions, CompiledExpression?)] = []
     for (actions, sql) in route.filters {
       let bound = try sql.map { sql throws(SQLError) in try names.bindingContext.rowFilter(sql, over: table) }

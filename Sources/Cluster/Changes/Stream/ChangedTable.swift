@@ -35,7 +35,7 @@ package final class ChangedTable: Sendable {
   package let format: FormatSettings
 
   /// - Parameter root: the table whose columns the rows have.
-  init(_ route: Route, rowsOf root: TableDescriptor, names: CatalogNames, format: FormatSettings) {
+  init(_ route: ChangeRoute, rowsOf root: TableDescriptor, names: CatalogNames, format: FormatSettings) {
     let (catalog, target) = (names.catalog, route.target)
     let (shown, identityColumns) = (catalog.presented(target), catalog.identityColumns(of: target))
     let key = shown.immediateKeyPositions ?? []

@@ -1,9 +1,9 @@
 import Coding
 import Keys
 import MVCC
-import SQL
 import Schema
 import SessionState
+import Sessions
 import SystemCatalog
 import Values
 
@@ -32,7 +32,7 @@ final class Epoch {
     }
     let tablespace = (catalog.tables[database.id] ?? database).tablespace
     if let isWanted = order.wantsMessage, let table = catalog.messages(in: tablespace) {
-      let route = Route(target: table, actions: .insert, columns: nil, filters: [])
+      let route = ChangeRoute(target: table, actions: .insert, columns: nil, filters: [])
       let leaf = try Leaf(table, route: route, names: names, format: format)
       leaf.wantsMessage = { $0.database == database.id && isWanted($0.prefix) }
       leaves[table.id] = leaf
@@ -54,7 +54,7 @@ final class Leaf {
   let root: TableDescriptor
   let range: KeyRange
   /// Nil where its changes are not wanted.
-  let route: Route?
+  let route: ChangeRoute?
   let names: CatalogNames
   let format: FormatSettings
   /// Set where its rows are messages.
@@ -65,7 +65,7 @@ final class Leaf {
   private(set) lazy var uniqueKeys = UniqueKeys(of: root, in: names.catalog)
   private lazy var codec = RowCodec(table: root).codec(of: StorageID(startOf: range.lower))
 
-  init(_ object: TableDescriptor, route: Route?, names: CatalogNames, format: FormatSettings) throws(SQLError) {
+  init(_ object: TableDescriptor, route: ChangeRoute?, names: CatalogNames, format: FormatSettings) throws(SQLError) {
     let root = object.partition.flatMap { names.catalog.tables[$0.table] } ?? object
     (self.object, self.root, self.route, self.names, self.format) = (object, root, route, names, format)
     range = try Self.range(of: object, in: root)

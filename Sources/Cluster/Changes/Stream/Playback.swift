@@ -1,8 +1,8 @@
 import Coding
 import Executor
 import Keys
-import SQL
 import Schema
+import Sessions
 import Values
 
 /// Turns the sorted changes of a window into transactions.

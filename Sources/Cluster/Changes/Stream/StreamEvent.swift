@@ -1,6 +1,6 @@
 import Keys
-import SQL
 import Schema
+import Sessions
 import Values
 
 /// What a `ChangeStream` yields.

@@ -47,7 +47,7 @@ struct VersionReader {
     // The catalog's keys are in no part.
     var left = (shares + [ranges.subtracting(parts.map(\.range).merged)]).filter { !$0.isEmpty }[...]
     while !left.isEmpty {
-      try await Pace.breathe()
+      try await Pace.yieldIfDue()
       let asked = Array(left.prefix(Self.width))
       left = left.dropFirst(asked.count)
       for answer in await firstBatches(of: asked, since: since, at: time, stepsFrom: stepsFrom) {

@@ -2,8 +2,8 @@ import Coding
 import Executor
 import Keys
 import MVCC
-import SQL
 import Schema
+import Sessions
 import Values
 
 /// The changes of an interval of time. They come in key order, and leave in the order of their commits and steps.

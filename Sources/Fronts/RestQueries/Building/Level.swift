@@ -26,7 +26,7 @@ final class Level {
     var isEmbedding = false
   }
 
-  let entry: Entry
+  let entry: FromEntry
   private let text: StatementText
   private let selection: [Selected]
   /// The entry of FROM, without its alias.
@@ -36,13 +36,13 @@ final class Level {
   private var own: [Clause.Kind] = []
   private var embedded: [Embedded] = []
 
-  init(_ relation: Relation, from source: String, _ selection: [Selected], _ clauses: [Clause], in text: StatementText)
+  init(_ relation: RestRelation, from source: String, _ selection: [Selected], _ clauses: [Clause], in text: StatementText)
     throws(RestError)
   {
     self.text = text
     self.selection = selection
     self.source = source
-    entry = try Entry(relation, in: text)
+    entry = try FromEntry(relation, in: text)
     var search: RelationshipSearch?
     for case .embedding(let syntax) in selection {
       let finder = search ?? RelationshipSearch(from: relation, in: text.catalog)
@@ -81,13 +81,13 @@ final class Level {
       source = "(SELECT * FROM \(function.call([entry.wholeRow])) AS f\(Self.columnList(of: target))\(limit))"
     }
     let level = try Level(target, from: source, child.syntax.selection, child.clauses, in: text)
-    func equalities(_ key: Relationship.Key, _ near: Entry, _ far: Entry) -> [String] {
+    func equalities(_ key: Relationship.Key, _ near: FromEntry, _ far: FromEntry) -> [String] {
       zip(key.near, key.far).map { "\(far.column($1)) = \(near.column($0))" }
     }
     switch child.relationship.link {
     case .toParent(let key), .toChildren(let key): level.links = equalities(key, entry, level.entry)
     case .through(let relation, let fromRow, let fromTarget):
-      let junction = try Entry(relation, in: text)
+      let junction = try FromEntry(relation, in: text)
       let tests = equalities(fromRow, entry, junction) + equalities(fromTarget, level.entry, junction)
       level.links = [
         "EXISTS (SELECT FROM \(relation.sql) AS \(junction.alias) WHERE \(tests.joined(separator: " AND ")))"
@@ -98,7 +98,7 @@ final class Level {
   }
 
   /// Names the columns of a function in FROM. One with a single column would otherwise get the name of the alias.
-  static func columnList(of rows: Relation) -> String { "(\(rows.columns.map(\.sql).joined(separator: ", ")))" }
+  static func columnList(of rows: RestRelation) -> String { "(\(rows.columns.map(\.sql).joined(separator: ", ")))" }
 
   // MARK: Queries
 
@@ -149,7 +149,7 @@ final class Level {
   }
 
   private func aggregate(of value: Selected.Value) -> Selected.Aggregate? {
-    value.aggregate ?? (value.field == Field(name: "count") && !entry.has("count") ? .count : nil)
+    value.aggregate ?? (value.field == SelectedField(name: "count") && !entry.has("count") ? .count : nil)
   }
 
   private func output(of value: Selected.Value) throws(RestError) -> Output {

@@ -51,7 +51,7 @@ package final class RestStatement: Sendable {
     var source: Source
     var write: Write?
     if shape.target.isFunction {
-      source = try Call(shape, in: text).source()
+      source = try RestCall(shape, in: text).source()
     } else if shape.method == .get {
       let relation = try Self.relation(shape.target, in: catalog)
       source = Source(level: try Level(relation, from: relation.sql, shape.selection, shape.clauses, in: text))
@@ -94,7 +94,7 @@ package final class RestStatement: Sendable {
     parameters = text.parameters
   }
 
-  private static func relation(_ target: Target, in catalog: APICatalog) throws(RestError) -> Relation {
+  private static func relation(_ target: Target, in catalog: APICatalog) throws(RestError) -> RestRelation {
     if let relation = catalog.relation(schema: target.schema, name: target.name) { return relation }
     throw RestError(404, "PGRST205", "Could not find the table '\(target.schema).\(target.name)' in the schema cache")
   }

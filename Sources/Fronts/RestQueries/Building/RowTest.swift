@@ -7,7 +7,7 @@ package struct ChangeFilter: Hashable, Sendable {
   /// Equal for filters that differ only in their values.
   package struct Form: Hashable, Sendable {
     fileprivate var conditions: [Condition] = []
-    fileprivate var spelling = Spelling()
+    fileprivate var spelling = ExactName()
   }
 
   package private(set) var form = Form()
@@ -19,7 +19,7 @@ package struct ChangeFilter: Hashable, Sendable {
     let bytes = Array(text.utf8)[...].withoutBlanks
     if bytes.isEmpty { return }
     var reader = ConditionReader(values: [], dialect: .live)
-    var scanner = Scanner(bytes, of: "filter")
+    var scanner = ParameterScanner(bytes, of: "filter")
     form.conditions = try reader.list(&scanner)
     try scanner.expectEnd()
     guard columns.count <= Self.testsMax else { throw .limit("a filter has more than \(Self.testsMax) tests") }
@@ -46,7 +46,7 @@ package final class RowTest: Sendable {
   package init(of table: TableDescriptor, filter: ChangeFilter.Form, in catalog: APICatalog) throws(RestError) {
     precondition(catalog.exposedSchemas.isEmpty, "a filter could call a function")
     let text = StatementText(catalog: catalog, schema: table.schema)
-    let entry = try Entry(catalog.relation(table), in: text, alias: SQLText.quotedIdentifier(GivenRows.alias))
+    let entry = try FromEntry(catalog.relation(table), in: text, alias: SQLText.quotedIdentifier(GivenRows.alias))
     let number = entry.column(GivenRows.number)
     // `GivenRows` reads the first parameter, and a statement has only those that its text names.
     var sql =

@@ -7,14 +7,14 @@ struct Write {
   static let rows = "written"
 
   private let shape: Shape
-  private let relation: Relation
+  private let relation: RestRelation
   private let text: StatementText
   /// The filters that choose the rows to change.
   private var filters: [Condition] = []
   /// Those for the answer.
   private var clauses: [Clause] = []
 
-  init(_ shape: Shape, to relation: Relation, in text: StatementText) throws(RestError) {
+  init(_ shape: Shape, to relation: RestRelation, in text: StatementText) throws(RestError) {
     self.shape = shape
     self.relation = relation
     self.text = text
@@ -64,7 +64,7 @@ struct Write {
   }
 
   private func statement(returning read: Set<String>?) throws(RestError) -> String {
-    let entry = try Entry(relation, in: text)
+    let entry = try FromEntry(relation, in: text)
     let table = "\(relation.sql) AS \(entry.alias)"
     var returned = ""
     if let read {
@@ -90,7 +90,7 @@ struct Write {
     return "UPDATE \(table) SET \(assignments) FROM \(try body(columns))\(try condition(on: entry))\(returning)"
   }
 
-  private func columns(named names: [String]) throws(RestError) -> [Relation.Column] {
+  private func columns(named names: [String]) throws(RestError) -> [RestRelation.Column] {
     try names.map { name throws(RestError) in
       if let column = relation.column(named: name) { return column }
       throw RestError(400, "PGRST204", "Could not find the '\(name)' column of '\(relation.name)' in the schema cache")
@@ -98,7 +98,7 @@ struct Write {
   }
 
   /// One INSERT takes all objects, so that the rows get their defaults, and appear in the answer, in the order of the body.
-  private func insertedRows(_ columns: [Relation.Column], of given: Shape.Body) throws(RestError) -> String {
+  private func insertedRows(_ columns: [RestRelation.Column], of given: Shape.Body) throws(RestError) -> String {
     if given.optionalNames.isEmpty {
       return "SELECT \(columns.map(\.sql).joined(separator: ", ")) FROM \(try body(columns))"
     }
@@ -119,19 +119,19 @@ struct Write {
       + " AS element (value), pg_catalog.json_to_record(element.value) AS body(\(definitions.joined(separator: ", ")))"
   }
 
-  private func body(_ columns: [Relation.Column]) throws(RestError) -> String {
+  private func body(_ columns: [RestRelation.Column]) throws(RestError) -> String {
     let json = "\(try text.parameter(0))::json"
     guard !columns.isEmpty else { return "pg_catalog.json_array_elements(\(json)) AS body" }
     return "pg_catalog.json_to_recordset(\(json)) AS body(\(columns.map(definition).joined(separator: ", ")))"
   }
 
-  private func definition(of column: Relation.Column) -> String {
+  private func definition(of column: RestRelation.Column) -> String {
     "\(column.sql) \(text.catalog.typeName(column.type, declared: column.declared))"
   }
 
-  private func condition(on entry: Entry) throws(RestError) -> String { " WHERE " + (try entry.sql(of: .all(filters))) }
+  private func condition(on entry: FromEntry) throws(RestError) -> String { " WHERE " + (try entry.sql(of: .all(filters))) }
 
-  private func conflictClause(updating columns: [Relation.Column]) throws(RestError) -> String {
+  private func conflictClause(updating columns: [RestRelation.Column]) throws(RestError) -> String {
     guard let resolution = shape.resolution else { return "" }
     guard let names = shape.conflictColumns ?? text.catalog.primaryKey(of: relation) else {
       throw RestError(400, "42P10", "\"\(relation.name)\" has no primary key", hint: "Name a key by on_conflict.")

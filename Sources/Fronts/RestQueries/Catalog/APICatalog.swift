@@ -18,18 +18,18 @@ package struct APICatalog: Sendable {
     names = CatalogNames(catalog: snapshot, searchPath: [], facts: facts)
   }
 
-  func relation(schema: String, name: String) -> Relation? {
+  func relation(schema: String, name: String) -> RestRelation? {
     snapshot.relation(schema: schema, name: name).flatMap {
       $0.isTable || $0.view != nil || $0.partition != nil ? relation($0) : nil
     }
   }
 
   /// Also of a composite type.
-  func relation(_ object: TableDescriptor) -> Relation {
+  func relation(_ object: TableDescriptor) -> RestRelation {
     let columns = snapshot.presented(object).visibleColumns.map {
-      Relation.Column(name: $0.name, type: $0.type, declared: $0.domain?.type)
+      RestRelation.Column(name: $0.name, type: $0.type, declared: $0.domain?.type)
     }
-    return Relation(object: object, schema: object.schema, name: object.name, columns: columns)
+    return RestRelation(object: object, schema: object.schema, name: object.name, columns: columns)
   }
 
   /// As a cast names it, without a length or a precision.
@@ -40,7 +40,7 @@ package struct APICatalog: Sendable {
   }
 
   /// Nil for a function that returns single values.
-  func rows(of exposed: ExposedFunction) -> Relation? {
+  func rows(of exposed: ExposedFunction) -> RestRelation? {
     let function = exposed.definition
     if let declared = function.declaredResult, !declared.isArray, function.columns.isEmpty,
       let object = snapshot.tables[declared.id], object.domain == nil, !object.columns.isEmpty
@@ -49,14 +49,14 @@ package struct APICatalog: Sendable {
     }
     guard !function.columns.isEmpty else { return nil }
     let columns = function.columns.enumerated().map { place, column in
-      Relation.Column(
+      RestRelation.Column(
         name: column.name.isEmpty ? "column\(place + 1)" : column.name, type: column.type, declared: column.declared)
     }
-    return Relation(object: nil, schema: exposed.schema, name: function.name, columns: columns)
+    return RestRelation(object: nil, schema: exposed.schema, name: function.name, columns: columns)
   }
 
   /// The tables whose columns a relation shows, each with the relation's names for them. A view has the keys of these tables.
-  func bases(of relation: Relation) -> [Base] {
+  func bases(of relation: RestRelation) -> [Base] {
     guard let object = relation.object else { return [] }
     guard object.view != nil, object.partition == nil else {
       return [Base(table: object, shown: Dictionary(relation.columns.map { ($0.name, $0.name) }) { first, _ in first })]
@@ -87,7 +87,7 @@ package struct APICatalog: Sendable {
     }
   }
 
-  func primaryKey(of relation: Relation) -> [String]? {
+  func primaryKey(of relation: RestRelation) -> [String]? {
     bases(of: relation).lazy.compactMap { keys(.primaryKey, of: $0.table).first.flatMap($0.names) }.first
   }
 }

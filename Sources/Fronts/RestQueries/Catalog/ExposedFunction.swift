@@ -11,7 +11,7 @@ struct ExposedFunction {
   }
 
   func call(_ arguments: [String]) -> String {
-    "\(Relation.sql(schema: schema, name: definition.name))(\(arguments.joined(separator: ", ")))"
+    "\(RestRelation.sql(schema: schema, name: definition.name))(\(arguments.joined(separator: ", ")))"
   }
 }
 
@@ -25,7 +25,7 @@ extension APICatalog {
 
   /// A function that takes a row of a relation, and so serves as a further column or an embedding.
   /// - Parameter schema: that of the request. The relation's own schema comes first.
-  func function(named name: String, ofRowOf relation: Relation, in schema: String) -> ExposedFunction? {
+  func function(named name: String, ofRowOf relation: RestRelation, in schema: String) -> ExposedFunction? {
     guard let id = relation.object?.id else { return nil }
     return (functions(named: name, in: relation.schema) + functions(named: name, in: schema)).first {
       $0.definition.parameters.count == 1 && $0.definition.parameters[0].declared == DeclaredType(id)

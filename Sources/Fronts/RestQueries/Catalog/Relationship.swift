@@ -16,12 +16,12 @@ struct Relationship {
     case toParent(Key)
     case toChildren(Key)
     /// A junction table has foreign keys to both, within its primary key. It is the far side of both keys.
-    case through(Relation, fromRow: Key, fromTarget: Key)
+    case through(RestRelation, fromRow: Key, fromTarget: Key)
     /// A function of the row around them.
     case function(ExposedFunction)
   }
 
-  var target: Relation
+  var target: RestRelation
   var link: Link
   var isToOne: Bool
 
@@ -52,10 +52,10 @@ struct RelationshipSearch {
   }
 
   private let catalog: APICatalog
-  private let origin: Relation
+  private let origin: RestRelation
   private let bases: [Base]
 
-  init(from origin: Relation, in catalog: APICatalog) {
+  init(from origin: RestRelation, in catalog: APICatalog) {
     self.catalog = catalog
     self.origin = origin
     bases = catalog.bases(of: origin)
@@ -82,7 +82,7 @@ struct RelationshipSearch {
       details: "No foreign key in schema '\(schema)' joins them" + (hint.map { " by the hint '\($0)'." } ?? "."))
   }
 
-  private func relationships(to target: Relation, hint: String?) -> [Relationship] {
+  private func relationships(to target: RestRelation, hint: String?) -> [Relationship] {
     var all: [Relationship] = []
     for far in catalog.bases(of: target) {
       for near in bases {
@@ -115,7 +115,7 @@ struct RelationshipSearch {
     return all
   }
 
-  private func toParents(from near: Base, to far: Base, of target: Relation) -> [Relationship] {
+  private func toParents(from near: Base, to far: Base, of target: RestRelation) -> [Relationship] {
     references(of: near.table).filter { $0.table.id == far.table.id }.compactMap { reference in
       guard let own = near.names(reference.columns), let other = far.names(reference.referenced) else { return nil }
       let key = Relationship.Key(constraint: reference.name, near: own, far: other)
@@ -123,7 +123,7 @@ struct RelationshipSearch {
     }
   }
 
-  private func toChildren(from near: Base, to far: Base, of target: Relation) -> [Relationship] {
+  private func toChildren(from near: Base, to far: Base, of target: RestRelation) -> [Relationship] {
     references(of: far.table).filter { $0.table.id == near.table.id }.compactMap { reference in
       guard let own = near.names(reference.referenced), let other = far.names(reference.columns) else { return nil }
       let uniques = catalog.keys(.primaryKey, of: far.table) + catalog.keys(.unique, of: far.table)
@@ -133,7 +133,7 @@ struct RelationshipSearch {
     }
   }
 
-  private func throughJunctions(from near: Base, to far: Base, of target: Relation) -> [Relationship] {
+  private func throughJunctions(from near: Base, to far: Base, of target: RestRelation) -> [Relationship] {
     var all: [Relationship] = []
     for junction in catalog.snapshot.referencing(near.table.id) where junction.schema == target.schema {
       let primaryKey = Set(catalog.keys(.primaryKey, of: junction).joined())

@@ -19,7 +19,7 @@ struct ClauseReader {
     guard shape.clauses.count + arguments.count < RestRequest.partsMax else {
       throw .limit("the address has more than \(RestRequest.partsMax) parameters")
     }
-    var scanner = Scanner(parameter.name, of: "parameter's name")
+    var scanner = ParameterScanner(parameter.name, of: "parameter's name")
     var path: [String] = []
     var isQuoted = scanner.sees("\"")
     var name = try scanner.name()
@@ -59,7 +59,7 @@ struct ClauseReader {
       shape.clauses.append(Clause(path: path, kind: name == "limit" ? .limit(place) : .offset(place)))
     case ("order", _): shape.clauses.append(Clause(path: path, kind: .order(try SelectionReader.orderings(value))))
     case ("and", _), ("or", _):
-      var scanner = Scanner(value, of: "logic tree")
+      var scanner = ParameterScanner(value, of: "logic tree")
       let parts = try conditions.group(&scanner)
       try scanner.expectEnd()
       var condition = name == "or" ? Condition.any(parts) : .all(parts)

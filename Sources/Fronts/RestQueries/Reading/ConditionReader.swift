@@ -31,22 +31,22 @@ struct ConditionReader {
 
   /// Whether a text begins as a filter does.
   static func isFilter(_ text: ArraySlice<UInt8>) -> Bool {
-    var scanner = Scanner(text, of: "filter")
+    var scanner = ParameterScanner(text, of: "filter")
     _ = scanner.take("not.")
     let name = String(decoding: scanner.take(upTo: ".("), as: UTF8.self)
     return !scanner.isAtEnd && (operators[name] != nil || searches[name] != nil || name == "in" || name == "is")
   }
 
   /// A parameter's value, as `not.eq.7`.
-  mutating func filter(on field: Field, _ text: ArraySlice<UInt8>) throws(RestError) -> Condition {
-    var scanner = Scanner(text, of: "filter")
+  mutating func filter(on field: SelectedField, _ text: ArraySlice<UInt8>) throws(RestError) -> Condition {
+    var scanner = ParameterScanner(text, of: "filter")
     let condition = try test(of: field, &scanner, .alone)
     try scanner.expectEnd()
     return condition
   }
 
   /// A list in parentheses, as `(a.eq.1,and(b.lt.2,c.is.null))`.
-  mutating func group(_ scanner: inout Scanner, depth: Int = 1) throws(RestError) -> [Condition] {
+  mutating func group(_ scanner: inout ParameterScanner, depth: Int = 1) throws(RestError) -> [Condition] {
     guard depth <= RestRequest.conditionDepthMax else {
       throw .limit("conditions are nested more than \(RestRequest.conditionDepthMax) deep")
     }
@@ -57,11 +57,11 @@ struct ConditionReader {
     return all
   }
 
-  mutating func list(_ scanner: inout Scanner, depth: Int = 1) throws(RestError) -> [Condition] {
+  mutating func list(_ scanner: inout ParameterScanner, depth: Int = 1) throws(RestError) -> [Condition] {
     try scanner.list { scanner throws(RestError) in try element(&scanner, depth: depth) }
   }
 
-  private mutating func element(_ scanner: inout Scanner, depth: Int) throws(RestError) -> Condition {
+  private mutating func element(_ scanner: inout ParameterScanner, depth: Int) throws(RestError) -> Condition {
     scanner.skipBlanks()
     var ahead = scanner
     let isNegated = ahead.take("not.")
@@ -80,7 +80,7 @@ struct ConditionReader {
     return try test(of: field, &scanner, dialect == .live && depth == 1 ? .inLiveList : .inList)
   }
 
-  private mutating func test(of field: Field, _ scanner: inout Scanner, _ place: Place) throws(RestError) -> Condition {
+  private mutating func test(of field: SelectedField, _ scanner: inout ParameterScanner, _ place: Place) throws(RestError) -> Condition {
     let isNegated = scanner.take("not.")
     let start = scanner
     let name = String(decoding: scanner.take(upTo: ".("), as: UTF8.self)
@@ -132,7 +132,7 @@ struct ConditionReader {
   }
 
   /// Outside of a list, quotes belong to the value.
-  private static func value(_ scanner: inout Scanner, _ place: Place) -> ArraySlice<UInt8> {
+  private static func value(_ scanner: inout ParameterScanner, _ place: Place) -> ArraySlice<UInt8> {
     if place == .alone { return scanner.take { _ in true } }
     if let array = braced(scanner), place == .inList || array.end.isAtEnd || array.end.sees(",") {
       scanner = array.end
@@ -140,13 +140,13 @@ struct ConditionReader {
     }
     guard place == .inLiveList else { return element(&scanner) }
     let text = liveValue(&scanner)
-    var inner = Scanner(text, of: "value")
+    var inner = ParameterScanner(text, of: "value")
     if let plain = inner.quoted(), inner.isAtEnd { return plain }
     return text
   }
 
   /// The array in braces that comes next, and the scanner behind it.
-  private static func braced(_ scanner: Scanner) -> (text: ArraySlice<UInt8>, end: Scanner)? {
+  private static func braced(_ scanner: ParameterScanner) -> (text: ArraySlice<UInt8>, end: ParameterScanner)? {
     var ahead = scanner
     guard ahead.take("{") else { return nil }
     while !ahead.isAtEnd, !ahead.sees("}") {
@@ -156,7 +156,7 @@ struct ConditionReader {
   }
 
   /// Up to a comma outside of parentheses and quotes. A quote counts at the start, and behind a dot, a comma or a `(`.
-  private static func liveValue(_ scanner: inout Scanner) -> ArraySlice<UInt8> {
+  private static func liveValue(_ scanner: inout ParameterScanner) -> ArraySlice<UInt8> {
     var depth = 0
     var previous = UInt8(ascii: ".")
     var isQuoted = false
@@ -179,7 +179,7 @@ struct ConditionReader {
   }
 
   /// Supabase reads the list of `in` as an array of SQL, so blanks around an element do not count.
-  private static func liveArray(_ scanner: inout Scanner) throws(RestError) -> ArraySlice<UInt8> {
+  private static func liveArray(_ scanner: inout ParameterScanner) throws(RestError) -> ArraySlice<UInt8> {
     let start = scanner
     let text = liveValue(&scanner).withoutBlanks
     guard text.count >= 2, text.first == UInt8(ascii: "("), text.last == UInt8(ascii: ")") else {
@@ -188,7 +188,7 @@ struct ConditionReader {
     return [UInt8(ascii: "{")] + text.dropFirst().dropLast() + [UInt8(ascii: "}")]
   }
 
-  private static func element(_ scanner: inout Scanner) -> ArraySlice<UInt8> {
+  private static func element(_ scanner: inout ParameterScanner) -> ArraySlice<UInt8> {
     var ahead = scanner
     guard let text = ahead.quoted(), ahead.isAtEnd || ahead.sees(",") || ahead.sees(")") else {
       return scanner.take(upTo: ",)")
@@ -197,7 +197,7 @@ struct ConditionReader {
     return text
   }
 
-  private static func elements(_ scanner: inout Scanner) throws(RestError) -> [ArraySlice<UInt8>] {
+  private static func elements(_ scanner: inout ParameterScanner) throws(RestError) -> [ArraySlice<UInt8>] {
     scanner.skipBlanks()
     try scanner.expect("(")
     scanner.skipBlanks()

@@ -2,13 +2,13 @@
 enum SelectionReader {
   static func selection(_ text: ArraySlice<UInt8>) throws(RestError) -> [Selected] {
     if text.isEmpty { return [.all] }
-    var scanner = Scanner(text, of: "select parameter")
+    var scanner = ParameterScanner(text, of: "select parameter")
     let all = try scanner.list { scanner throws(RestError) in try selected(&scanner, depth: 0) }
     try scanner.expectEnd()
     return all
   }
 
-  private static func selected(_ scanner: inout Scanner, depth: Int) throws(RestError) -> Selected {
+  private static func selected(_ scanner: inout ParameterScanner, depth: Int) throws(RestError) -> Selected {
     scanner.skipBlanks()
     if scanner.take("*") { return .all }
     let isSpread = scanner.take("...")
@@ -36,7 +36,7 @@ enum SelectionReader {
     return .value(value)
   }
 
-  private static func read(_ embedding: inout Selected.Embedding, _ scanner: inout Scanner, depth: Int)
+  private static func read(_ embedding: inout Selected.Embedding, _ scanner: inout ParameterScanner, depth: Int)
     throws(RestError)
   {
     guard depth <= RestRequest.embeddingDepthMax else {
@@ -58,12 +58,12 @@ enum SelectionReader {
     try scanner.expect(")")
   }
 
-  private static func cast(_ scanner: inout Scanner) throws(RestError) -> String? {
+  private static func cast(_ scanner: inout ParameterScanner) throws(RestError) -> String? {
     scanner.take("::") ? try scanner.name() : nil
   }
 
   static func orderings(_ text: ArraySlice<UInt8>) throws(RestError) -> [Ordering] {
-    var scanner = Scanner(text, of: "order")
+    var scanner = ParameterScanner(text, of: "order")
     let all = try scanner.list { scanner throws(RestError) in
       var ordering = Ordering(field: try scanner.field())
       if ordering.field.path.isEmpty, scanner.take("(") {
@@ -79,7 +79,7 @@ enum SelectionReader {
   }
 
   static func names(_ text: ArraySlice<UInt8>) throws(RestError) -> [String] {
-    var scanner = Scanner(text, of: "list of columns")
+    var scanner = ParameterScanner(text, of: "list of columns")
     let all = try scanner.list { scanner throws(RestError) in try scanner.name() }
     try scanner.expectEnd()
     return all

@@ -1,6 +1,6 @@
-import SQL
 import SessionRegistry
 import SessionState
+import Sessions
 import Values
 
 /// The worker's own session of this node. Cancelling the worker's task cancels its statement.

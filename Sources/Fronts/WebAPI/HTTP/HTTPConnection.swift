@@ -14,7 +14,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
   typealias InboundIn = HTTPServerRequestPart
 
   private let channel: any Channel
-  private let router: Router
+  private let router: APIRouter
   private let tls: TLSHandler?
   private let meter: InputMeter
   private let decoder = ByteToMessageHandler(HTTPRequestDecoder(leftOverBytesStrategy: .forwardBytes))
@@ -28,14 +28,14 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
   private var fields = HeaderFields([:])
   private var body: [UInt8] = []
   /// A refusal is the last one.
-  private var queue: Deque<Result<Request, RestError>> = []
+  private var queue: Deque<Result<APIRequest, RestError>> = []
   private var idleTask: UnsafeContinuation<Void, Never>?
   private var takesInput = true
   private var isReading = true
   /// When the connection has waited too long for the client or for a statement, in monotonic nanoseconds.
   private var deadline: UInt64 = 0
 
-  static func serve(_ channel: any Channel, by router: Router) throws {
+  static func serve(_ channel: any Channel, by router: APIRouter) throws {
     let connection = HTTPConnection(channel, router)
     let stages: [(any ChannelHandler)?] = [
       connection.tls, connection.meter, connection.decoder, connection,
@@ -44,7 +44,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     router.loop.spawn { await connection.run() }
   }
 
-  private init(_ channel: any Channel, _ router: Router) {
+  private init(_ channel: any Channel, _ router: APIRouter) {
     self.channel = channel
     self.router = router
     let gatekeeper = router.services.logins.gatekeeper
@@ -71,7 +71,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
       body += part.readableBytesView
     case .end:
       guard let head = head.take() else { return }
-      enqueue(.success(Request(head, fields, body: exchange(&body, with: []), from: peer, cancellation, meter.memory)))
+      enqueue(.success(APIRequest(head, fields, body: exchange(&body, with: []), from: peer, cancellation, meter.memory)))
     }
   }
 
@@ -85,7 +85,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     enqueue(.failure(error))
   }
 
-  private func enqueue(_ request: Result<Request, RestError>) {
+  private func enqueue(_ request: Result<APIRequest, RestError>) {
     queue.append(request)
     if queue.count > 1 { setReading(false) }
     idleTask.take()?.resume()
@@ -153,7 +153,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
     }
   }
 
-  private func nextRequest() async -> Result<Request, RestError>? {
+  private func nextRequest() async -> Result<APIRequest, RestError>? {
     meter.memory.release(.output)
     if queue.isEmpty, head == nil {
       meter.reset()

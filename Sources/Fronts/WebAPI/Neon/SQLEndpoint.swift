@@ -1,6 +1,6 @@
 import Foundation
 import NIOHTTP1
-import SQL
+import Sessions
 import Values
 
 /// Serves `/sql` as Neon's driver uses it: one statement, or a list of them in one transaction.
@@ -14,7 +14,7 @@ struct SQLEndpoint {
   let pool: SessionPool
   let services: APIServices
 
-  func respond(to request: Request) async -> Response {
+  func respond(to request: APIRequest) async -> Response {
     do throws(SQLError) {
       guard request.head.method == .POST else { throw Self.malformed("/sql takes only POST") }
       let (caller, use) = try await logIn(request)
@@ -42,7 +42,7 @@ struct SQLEndpoint {
     }
   }
 
-  private func logIn(_ request: Request) async throws(SQLError) -> (Caller, SessionPool.Key.Use) {
+  private func logIn(_ request: APIRequest) async throws(SQLError) -> (APICaller, SessionPool.Key.Use) {
     guard let address = request.fields["neon-connection-string"].flatMap(URLComponents.init),
       ["postgres", "postgresql"].contains(address.scheme), let user = address.user
     else {
@@ -51,7 +51,7 @@ struct SQLEndpoint {
     let database = address.path.count > 1 ? String(address.path.dropFirst()) : user
     let options = address.queryItems?.last { $0.name == "options" }?.value ?? ""
     guard !(user + database + options).utf8.contains(0) else { throw Self.malformed("the connection string has a NUL") }
-    let caller: Caller
+    let caller: APICaller
     if let token = request.fields.bearer {
       try await services.logins.requireCurrentRoles()
       caller = try services.logins.bearer(of: token, as: user, in: database, from: request.peer)
@@ -100,7 +100,7 @@ struct SQLEndpoint {
   }
 
   /// A session whose block stays open after an error goes back to no pool, and its end rolls the block back.
-  private func run(_ statements: [Statement], after begin: String?, _ request: Request, in session: PooledSession)
+  private func run(_ statements: [Statement], after begin: String?, _ request: APIRequest, in session: PooledSession)
     async throws(SQLError) -> [UInt8]
   {
     func control(_ sql: String) async throws(SQLError) {

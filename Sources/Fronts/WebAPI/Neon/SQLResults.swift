@@ -7,14 +7,14 @@ struct SQLResults {
   /// Whether values are in SQL's text format, and not as `to_json` has them.
   private let hasRawText: Bool
   private let isBatch: Bool
-  private let request: Request
+  private let request: APIRequest
   private var body: [UInt8] = []
   private var columns: [ResultColumn] = []
   private var isInArrays = false
   private var resultCount = 0
   private var rowCount = 0
 
-  init(for request: Request, isBatch: Bool) {
+  init(for request: APIRequest, isBatch: Bool) {
     self.request = request
     hasRawText = request.fields["neon-raw-text-output"] == "true"
     self.isBatch = isBatch

@@ -16,7 +16,7 @@ final class SocketRelay: ClientSocket, WebSocketReceiver, @unchecked Sendable {
   let peerPort: UInt16?
   let login: SecretCheck?
 
-  static func accept(_ request: Request, on loop: any Loop, _ services: APIServices) -> Response {
+  static func accept(_ request: APIRequest, on loop: any Loop, _ services: APIServices) -> Response {
     let upgrade = Response.Upgrade(messageBytesMax: Limits.bodyBytes) { [peer = request.peer] socket in
       let relay = SocketRelay(socket, from: peer, services.logins)
       relay.connection = services.sql.serve(relay, on: loop)

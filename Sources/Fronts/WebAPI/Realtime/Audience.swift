@@ -18,7 +18,7 @@ struct Audience {
 
   struct Asked {
     var question: Question
-    var caller: Caller
+    var caller: APICaller
     /// How many questions its socket has asked before it.
     var rank: Int
   }
@@ -44,16 +44,16 @@ struct Audience {
   /// How many questions each socket has asked.
   private var counts: [ObjectIdentifier: Int] = [:]
 
-  init(of batch: [RowChange], _ tables: [TableBatch], among members: [ChangeFeed.Member]) {
+  init(of batch: [LiveChange], _ tables: [TableBatch], among members: [ChangeFeed.Member]) {
     for member in members where member.start <= batch[batch.count - 1].transaction.commit {
       do throws(SQLError) { try add(member, to: tables, of: batch) } catch { rejected.append((member.channel, error)) }
     }
   }
 
-  private mutating func add(_ member: ChangeFeed.Member, to tables: [TableBatch], of batch: [RowChange])
+  private mutating func add(_ member: ChangeFeed.Member, to tables: [TableBatch], of batch: [LiveChange])
     throws(SQLError)
   {
-    var caller: Caller?
+    var caller: APICaller?
     var interests: [Interest] = []
     for (place, table) in tables.enumerated() {
       for binding in member.channel.request.bindings
@@ -74,7 +74,7 @@ struct Audience {
   }
 
   /// - Returns: its place in `questions`.
-  private mutating func ask(_ question: Question, as caller: Caller, socket: ObjectIdentifier) -> Int {
+  private mutating func ask(_ question: Question, as caller: APICaller, socket: ObjectIdentifier) -> Int {
     let rank = counts[socket] ?? 0
     counts[socket] = rank + 1
     if let number = numbers[question] {

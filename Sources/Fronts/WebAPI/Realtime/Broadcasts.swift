@@ -129,7 +129,7 @@ final class Broadcasts: Sendable {
   // MARK: Over HTTP
 
   /// - Parameter path: empty for a list of messages in the body, or `/TOPIC/events/EVENT` for one payload.
-  func respond(to request: Request, at path: ArraySlice<UInt8>) throws(RestError) -> Response {
+  func respond(to request: APIRequest, at path: ArraySlice<UInt8>) throws(RestError) -> Response {
     guard request.head.method == .POST else { throw RestError(405, "PGRST117", "a broadcast is sent by POST") }
     guard request.body.count <= Limits.messageBytes else {
       throw RestError(413, "54000", "a broadcast has \(Limits.messageBytes >> 10) KiB at most")

@@ -199,7 +199,7 @@ final class ChangeFeed: Sendable {
     async throws(SQLError) -> Bool
   {
     var members = members
-    var batch: [RowChange] = []
+    var batch: [LiveChange] = []
     var batchBytes = 0
     var hasChanged = false
     func flush() async {
@@ -223,7 +223,7 @@ final class ChangeFeed: Sendable {
     }
     while stream.time < limit, !state.withLock(\.isStopped) {
       try await stream.advance(towards: limit) { event throws(SQLError) in
-        guard case .change(let change, _, let transaction) = event, let row = RowChange(change, in: transaction) else {
+        guard case .change(let change, _, let transaction) = event, let row = LiveChange(change, in: transaction) else {
           return true
         }
         batch.append(row)

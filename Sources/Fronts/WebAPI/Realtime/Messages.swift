@@ -19,7 +19,7 @@ struct Messages {
     var showsOld: Bool
   }
 
-  private let batch: [RowChange]
+  private let batch: [LiveChange]
   private let tables: [TableBatch]
   private let catalog: CatalogSnapshot
   private let facts: SessionFacts
@@ -29,7 +29,7 @@ struct Messages {
   private var byteCount = 0
 
   init(
-    of batch: [RowChange], _ tables: [TableBatch], in catalog: CatalogSnapshot, facts: SessionFacts,
+    of batch: [LiveChange], _ tables: [TableBatch], in catalog: CatalogSnapshot, facts: SessionFacts,
     memory: MemoryBudget
   ) {
     share = MemoryShare(of: memory)

@@ -16,7 +16,7 @@ final class Realtime: Sendable {
   }
 
   /// - Parameter request: with a good token.
-  func accept(_ request: Request, on loop: NIOLoop) throws(RestError) -> Response {
+  func accept(_ request: APIRequest, on loop: NIOLoop) throws(RestError) -> Response {
     guard let version = PhoenixMessage.Version(rawValue: try request.parameter("vsn") ?? "1.0.0") else {
       throw RestError(400, "PGRST100", "vsn must be 1.0.0 or 2.0.0")
     }

@@ -11,7 +11,7 @@ import Values
 final class RealtimeChannel: @unchecked Sendable {
   // `@unchecked`: only its loop uses the variables.
 
-  let request: JoinRequest
+  let request: ChannelJoin
   let loop: any Loop
   private let token: Mutex<String>
   private let peer: Peer
@@ -26,7 +26,7 @@ final class RealtimeChannel: @unchecked Sendable {
   private var refused: Set<Int> = []
 
   init(
-    _ request: JoinRequest, token: String, from peer: Peer, _ outbox: Outbox, on loop: any Loop, _ realtime: Realtime
+    _ request: ChannelJoin, token: String, from peer: Peer, _ outbox: Outbox, on loop: any Loop, _ realtime: Realtime
   ) {
     self.request = request
     self.token = Mutex(token)
@@ -39,7 +39,7 @@ final class RealtimeChannel: @unchecked Sendable {
   }
 
   /// Checks the channel's current token, and returns its bearer. Any thread may call it.
-  func caller() throws(SQLError) -> Caller {
+  func caller() throws(SQLError) -> APICaller {
     let services = realtime.services
     return try services.logins.bearer(of: token.withLock { $0 }, in: services.settings.database, from: peer)
   }

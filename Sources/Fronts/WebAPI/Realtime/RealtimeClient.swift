@@ -121,7 +121,7 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
       case "phx_leave":
         reply("ok", JSONValue([:]))
         channels.removeValue(forKey: message.topic)?.end(by: "phx_close")
-      case "access_token": if let new = try JoinRequest.token(in: message.payload) { channel.renew(new) }
+      case "access_token": if let new = try ChannelJoin.token(in: message.payload) { channel.renew(new) }
       case "broadcast": if try channel.broadcast(message) { reply("ok", JSONValue([:])) }
       default: throw .unsupported("the event \(message.event.prefix(100))")
       }
@@ -136,11 +136,11 @@ final class RealtimeClient: WebSocketReceiver, @unchecked Sendable {
       throw SQLError(
         .programLimitExceeded, "ChannelRateLimitReached: a connection has \(Limits.channels) channels at most")
     }
-    let request = try JoinRequest(message)
+    let request = try ChannelJoin(message)
     let bindingCount = channels.values.filter(\.isJoined).reduce(request.bindings.count) {
       $0 + $1.request.bindings.count
     }
-    guard bindingCount <= Limits.bindings else { throw JoinRequest.tooManyBindings }
+    guard bindingCount <= Limits.bindings else { throw ChannelJoin.tooManyBindings }
     try outbox.socket.memory.require(inboxBytes + channelBytes + request.byteCount, for: .kept)
     let channel = RealtimeChannel(request, token: request.token ?? token, from: peer, outbox, on: loop, realtime)
     try await channel.check()

@@ -9,7 +9,7 @@ final class RowTester: Sendable {
   struct Query: Sendable {
     var test: RowTest
     var parameters: [ArraySlice<UInt8>?]
-    var caller: Caller
+    var caller: APICaller
     /// Of the table.
     var owner: RoleID
     /// Set where the policies are to judge as they would have at an earlier time.

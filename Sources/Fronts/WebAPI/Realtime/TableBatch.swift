@@ -17,7 +17,7 @@ final class TableBatch {
   private let catalogVersion: UInt64
 
   /// Nil for a table that was dropped.
-  init?(_ places: [Int], of batch: [RowChange], in catalog: CatalogSnapshot) {
+  init?(_ places: [Int], of batch: [LiveChange], in catalog: CatalogSnapshot) {
     changed = batch[places[0]].table
     guard let table = catalog.tables[changed.id] else { return nil }
     self.table = table

@@ -34,7 +34,7 @@ final class Visibility: @unchecked Sendable {
   // MARK: At a join
 
   /// - Throws: where a binding could never get a change.
-  func check(_ request: JoinRequest, for caller: Caller) async throws(SQLError) {
+  func check(_ request: ChannelJoin, for caller: APICaller) async throws(SQLError) {
     try await services.queryLoop.compute { [self] () throws(SQLError) in
       let catalog = services.catalog
       let published = try PublishedTables(in: catalog)
@@ -60,14 +60,14 @@ final class Visibility: @unchecked Sendable {
 
   /// A policy that reads rows has to allow an earlier change also as of its commit. One query has one time, so each transaction is then a
   /// batch of its own.
-  func parts(ofLate batch: [RowChange]) -> [[RowChange]] {
+  func parts(ofLate batch: [LiveChange]) -> [[LiveChange]] {
     let catalog = services.catalog
     guard batch.contains(where: { catalog.tables[$0.table.id]?.hasReadingPolicies == true }) else { return [batch] }
     return Dictionary(grouping: batch, by: \.transaction.commit).sorted { $0.key < $1.key }.map(\.value)
   }
 
   /// - Parameter isLate: whether the batch is one of `parts(ofLate:)`.
-  func deliveries(of batch: [RowChange], to members: [ChangeFeed.Member], isLate: Bool) async -> [(
+  func deliveries(of batch: [LiveChange], to members: [ChangeFeed.Member], isLate: Bool) async -> [(
     RealtimeChannel, Delivery
   )] {
     do throws(SQLError) {
@@ -79,7 +79,7 @@ final class Visibility: @unchecked Sendable {
     }
   }
 
-  private func decide(_ batch: [RowChange], _ members: [ChangeFeed.Member], isLate: Bool) async throws(SQLError)
+  private func decide(_ batch: [LiveChange], _ members: [ChangeFeed.Member], isLate: Bool) async throws(SQLError)
     -> [(RealtimeChannel, Delivery)]
   {
     try await services.logins.requireCurrentRoles()
@@ -155,7 +155,7 @@ final class Visibility: @unchecked Sendable {
 
   private func query(
     on rows: ArraySlice<UInt8>, filteredCount: Int, of table: TableDescriptor, _ filter: ChangeFilter,
-    for caller: Caller
+    for caller: APICaller
   ) throws(SQLError) -> RowTester.Query {
     let test = try test(of: table, filter)
     return RowTester.Query(

@@ -1,7 +1,7 @@
 import Executor
 import NIOHTTP1
 import RestQueries
-import SQL
+import Sessions
 import Values
 
 /// Serves `/rest/v1` on one event loop: each request is one statement, in a transaction of its own.
@@ -24,7 +24,7 @@ final class RestEndpoint: @unchecked Sendable {
   }
 
   /// - Parameter path: what follows `/rest/v1/`.
-  func respond(to request: Request, at path: ArraySlice<UInt8>, for caller: Caller) async throws(RestError) -> Response
+  func respond(to request: APIRequest, at path: ArraySlice<UInt8>, for caller: APICaller) async throws(RestError) -> Response
   {
     let method = try Self.method(of: request)
     let schema = try schema(named: method == .get ? request.fields.acceptProfile : request.fields.contentProfile)
@@ -58,9 +58,9 @@ final class RestEndpoint: @unchecked Sendable {
   }
 
   /// Two bytes of an address can name a column, which takes a hundred in the shape.
-  private static func shapeBytes(of request: Request) -> Int { 50 * request.query.count }
+  private static func shapeBytes(of request: APIRequest) -> Int { 50 * request.query.count }
 
-  private static func method(of request: Request) throws(RestError) -> RestRequest.Method {
+  private static func method(of request: APIRequest) throws(RestError) -> RestRequest.Method {
     switch request.head.method {
     case .GET, .HEAD: return .get
     case .DELETE: return .delete
@@ -96,7 +96,7 @@ final class RestEndpoint: @unchecked Sendable {
       schema: schema, name: String(decoding: try QueryString.decoded(name), as: UTF8.self), isFunction: isFunction)
   }
 
-  private func parse(_ request: Request, _ method: RestRequest.Method, _ target: Target, _ preferences: Preferences)
+  private func parse(_ request: APIRequest, _ method: RestRequest.Method, _ target: Target, _ preferences: Preferences)
     async throws(RestError) -> RestRequest
   {
     @Sendable func read() throws(RestError) -> RestRequest {
@@ -109,7 +109,7 @@ final class RestEndpoint: @unchecked Sendable {
     }.value.get()
   }
 
-  private func statement(for shape: Shape, of request: Request) throws(RestError) -> RestStatement {
+  private func statement(for shape: Shape, of request: APIRequest) throws(RestError) -> RestStatement {
     let catalog = services.catalog
     if watch.sees(changeIn: catalog) || statementBytes > Self.statementBytesMax {
       statements = [:]

@@ -1,12 +1,12 @@
 import NIOHTTP1
 import RestQueries
-import SQL
 import SessionState
+import Sessions
 import Values
 
 /// Runs the statement of one request, and commits it only if its answer is as the client demands.
 struct RestRun {
-  let request: Request
+  let request: APIRequest
   let parsed: RestRequest
   let statement: RestStatement
   let preferences: Preferences

@@ -1,4 +1,4 @@
-import SQL
+import Sessions
 
 /// Ends the statement of a connection whose client has gone, or whose time is over.
 final class Cancellation: @unchecked Sendable {

@@ -1,9 +1,9 @@
 import PostgresWire
 import Runtime
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Tokens
 import Values
 
@@ -96,7 +96,7 @@ final class PooledSession: @unchecked Sendable {
 
   // MARK: One use
 
-  func serve(_ caller: Caller, from peer: Peer?, _ cancellation: Cancellation) async {
+  func serve(_ caller: APICaller, from peer: Peer?, _ cancellation: Cancellation) async {
     if address != .some(peer?.address.host) {
       var client = SessionClient(address: peer?.address.host) { [link, weak session] _ in
         link.end()

@@ -2,10 +2,10 @@ import DequeModule
 import Keys
 import PostgresWire
 import Runtime
-import SQL
 import Schema
 import SessionRegistry
 import SessionState
+import Sessions
 import Values
 
 /// The sessions that the requests on one event loop take turns with. A session is that of the caller's own role, so no statement
@@ -46,7 +46,7 @@ final class SessionPool: @unchecked Sendable {
   }
 
   /// The caller has to give it back.
-  func take(_ use: Key.Use, for caller: Caller, from peer: Peer?, _ cancellation: Cancellation) async throws(SQLError)
+  func take(_ use: Key.Use, for caller: APICaller, from peer: Peer?, _ cancellation: Cancellation) async throws(SQLError)
     -> PooledSession
   {
     if busyCount < Limits.sessions {

@@ -2,7 +2,7 @@
 final class MemoryIterator: StoreIterator {
   private let store: MemoryStore?
   private let contents: SortedMap
-  private let range: KeyRange
+  private let range: CursorBounds
   private(set) var isValid = false
   private var position: SortedMap.Position
   /// Behind the range.
@@ -10,7 +10,7 @@ final class MemoryIterator: StoreIterator {
   /// The one that `position` is in, while that is valid.
   private var chunk = SortedMap.Chunk([])
 
-  init(store: MemoryStore?, contents: SortedMap, range: KeyRange) {
+  init(store: MemoryStore?, contents: SortedMap, range: CursorBounds) {
     self.store = store
     self.contents = contents
     self.range = range

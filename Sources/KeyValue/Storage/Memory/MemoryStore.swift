@@ -85,7 +85,7 @@ final class MemoryStore: PlainStore {
   func cursor(
     _ family: ColumnFamily, lower: [UInt8], upper: [UInt8]?, pointPrefix: [UInt8]?
   ) throws(StorageError) -> Cursor {
-    let range = KeyRange(family, lower: lower, upper: upper, pointPrefix: pointPrefix)
+    let range = CursorBounds(family, lower: lower, upper: upper, pointPrefix: pointPrefix)
     return try withOpen { state throws(StorageError) in
       let iterator = MemoryIterator(store: self, contents: state.contents, range: range)
       return Cursor(.memory(iterator))

@@ -26,7 +26,7 @@ import Synchronization
   /// The bounds, one after the other: RocksDB keeps pointers to them.
   private var bounds: UnsafeMutableRawBufferPointer
 
-  init(_ database: RocksDBHandle, _ kind: Kind, range: KeyRange) {
+  init(_ database: RocksDBHandle, _ kind: Kind, range: CursorBounds) {
     self.database = database
     self.kind = kind
     let options: OpaquePointer = unsafe rocksdb_readoptions_create()
@@ -50,13 +50,13 @@ import Synchronization
   }
 
   /// Makes it as good as a new one: over the contents as of now, and standing nowhere.
-  fileprivate func renew(range: KeyRange) -> Bool {
+  fileprivate func renew(range: CursorBounds) -> Bool {
     unsafe Self.set(range, in: &bounds, of: readOptions)
     return unsafe apus_rocksdb_iter_refresh(pointer) != 0
   }
 
   /// An iterator reads its bounds through the options at each seek.
-  private static func set(_ range: KeyRange, in bounds: inout UnsafeMutableRawBufferPointer, of options: OpaquePointer)
+  private static func set(_ range: CursorBounds, in bounds: inout UnsafeMutableRawBufferPointer, of options: OpaquePointer)
   {
     let (lowerCount, upperCount) = (range.lower.count, range.upper.count)
     if bounds.count < lowerCount + upperCount {
@@ -80,7 +80,7 @@ final class SpareIterators: Sendable {
   /// Nil once the store is closed.
   private let spare = Mutex<[NativeIterator]?>([])
 
-  func take(_ kind: NativeIterator.Kind, range: KeyRange) -> NativeIterator? {
+  func take(_ kind: NativeIterator.Kind, range: CursorBounds) -> NativeIterator? {
     let found = spare.withLock { spare in spare?.lastIndex { $0.kind == kind }.flatMap { spare?.remove(at: $0) } }
     return found?.renew(range: range) == true ? found : nil
   }

@@ -7,13 +7,13 @@ import CRocksDB
   private let database: RocksDBHandle
   private let native: NativeIterator
   private let iterator: OpaquePointer
-  private let range: KeyRange
+  private let range: CursorBounds
   /// Nil after an error.
   private var spares: SpareIterators?
 
   /// An iterator of the kind `documents` stands nowhere yet.
   init(
-    _ database: RocksDBHandle, _ kind: NativeIterator.Kind, range: KeyRange, spares: SpareIterators,
+    _ database: RocksDBHandle, _ kind: NativeIterator.Kind, range: CursorBounds, spares: SpareIterators,
     isAtEnd: Bool = false
   )
     throws(StorageError)

@@ -89,26 +89,26 @@ final class RocksDBStore: PlainStore {
   func cursor(
     _ family: ColumnFamily, lower: [UInt8], upper: [UInt8]?, pointPrefix: [UInt8]?
   ) throws(StorageError) -> Cursor {
-    let range = KeyRange(family, lower: lower, upper: upper, pointPrefix: pointPrefix)
+    let range = CursorBounds(family, lower: lower, upper: upper, pointPrefix: pointPrefix)
     return Cursor(
       .rocksDB(try RocksDBIterator(openDatabase(), range.isPoint ? .point : .range, range: range, spares: spares)))
   }
 
   func cursorAtEnd(_ family: ColumnFamily, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
-    let range = KeyRange(family, lower: lower, upper: upper, pointPrefix: nil)
+    let range = CursorBounds(family, lower: lower, upper: upper, pointPrefix: nil)
     return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), .range, range: range, spares: spares, isAtEnd: true)))
   }
 
   func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
-    let range = KeyRange(.regular, lower: lower, upper: upper, pointPrefix: nil)
+    let range = CursorBounds(.regular, lower: lower, upper: upper, pointPrefix: nil)
     return Cursor(
       .rocksDB(try RocksDBIterator(openDatabase(), .later(than: time.rawValue), range: range, spares: spares)))
   }
 
-  private static let allRows = KeyRange(.regular, lower: [], upper: nil, pointPrefix: nil)
+  private static let allRows = CursorBounds(.regular, lower: [], upper: nil, pointPrefix: nil)
 
   func documentCursor(_ family: ColumnFamily) throws(StorageError) -> Cursor {
-    let range = family == .regular ? Self.allRows : KeyRange(family, lower: [], upper: nil, pointPrefix: nil)
+    let range = family == .regular ? Self.allRows : CursorBounds(family, lower: [], upper: nil, pointPrefix: nil)
     return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), .documents, range: range, spares: spares)))
   }
 

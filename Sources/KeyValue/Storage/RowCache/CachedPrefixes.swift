@@ -78,7 +78,7 @@ extension Store {
       rows.keep(listing, by: permit)
     }
     guard listing.time != .zero, listing.time <= time else { return nil }
-    let range = KeyRange(.regular, lower: lower, upper: upper, pointPrefix: nil)
+    let range = CursorBounds(.regular, lower: lower, upper: upper, pointPrefix: nil)
     return Cursor(.memory(MemoryIterator(store: nil, contents: SortedMap(listed: listing.value), range: range)))
   }
 

@@ -11,12 +11,12 @@ final class RangeCache: Sendable {
   /// What is known of one store.
   private struct Known {
     /// Ascending, and apart from each other.
-    var ranges: [KeyRange] = []
+    var ranges: [CursorBounds] = []
     /// One version of each document in them, by its stored key.
     var versions = SortedMap()
     var newestTime = HybridTime.zero
 
-    func range(around key: Span<UInt8>) -> KeyRange? {
+    func range(around key: Span<UInt8>) -> CursorBounds? {
       let place = binarySearch(in: 0..<ranges.count) {
         let upper = ranges[$0].upper
         return !key.isBefore(upper.span)
@@ -26,7 +26,7 @@ final class RangeCache: Sendable {
       return key.isBefore(lower.span) ? nil : ranges[place]
     }
 
-    mutating func cover(_ range: KeyRange) {
+    mutating func cover(_ range: CursorBounds) {
       let first = ranges.partitionPoint { $0.upper.isBefore(range.lower) }
       let end = ranges.partitionPoint { !range.upper.isBefore($0.lower) }
       var whole = range
@@ -69,7 +69,7 @@ final class RangeCache: Sendable {
   var byteCount: Int { state.withLock(\.bytes) }
 
   /// Nil unless the whole range is here, and no version is later than `time`.
-  func versions(in range: KeyRange, of store: UInt32, at time: HybridTime) -> SortedMap? {
+  func versions(in range: CursorBounds, of store: UInt32, at time: HybridTime) -> SortedMap? {
     state.withLock { state in
       guard let known = state.stores[store], known.newestTime <= time,
         let covered = known.range(around: range.lower.span), !covered.upper.isBefore(range.upper)
@@ -79,7 +79,7 @@ final class RangeCache: Sendable {
   }
 
   /// - Parameter isCurrent: whether the store has told of no write since before the versions were read.
-  func keep(_ versions: [SortedMap.Entry], in range: KeyRange, of store: UInt32, if isCurrent: () -> Bool) {
+  func keep(_ versions: [SortedMap.Entry], in range: CursorBounds, of store: UInt32, if isCurrent: () -> Bool) {
     state.withLock { state in
       guard isCurrent() else { return }
       var known = state.stores.removeValue(forKey: store) ?? Known()
@@ -114,7 +114,7 @@ extension Store {
   /// Tombstones may be left out.
   package func cachedVersions(lower: [UInt8], upper: [UInt8], at time: HybridTime) throws(StorageError) -> Cursor? {
     if let cursor = try cachedPrefix(lower: lower, upper: upper, at: time) { return cursor }
-    let range = KeyRange(.regular, lower: lower, upper: upper, pointPrefix: nil)
+    let range = CursorBounds(.regular, lower: lower, upper: upper, pointPrefix: nil)
     guard let versions = rows.cache.ranges.versions(in: range, of: rows.number, at: time) else { return nil }
     return Cursor(.memory(MemoryIterator(store: nil, contents: versions, range: range)))
   }
@@ -139,7 +139,7 @@ extension Store {
       versions.append(SortedMap.Entry(key: ColumnFamily.regular.stored(key), value: value))
       try cursor.seek(to: VersionedKey.encode(document: document, time: .zero, writeID: 0) + [0])
     }
-    cache.keep(versions, in: KeyRange(.regular, lower: lower, upper: upper, pointPrefix: nil), of: part.number) {
+    cache.keep(versions, in: CursorBounds(.regular, lower: lower, upper: upper, pointPrefix: nil), of: part.number) {
       part.writeCount.load(ordering: .sequentiallyConsistent) == writeCount
     }
   }

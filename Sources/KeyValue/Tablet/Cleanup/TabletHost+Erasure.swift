@@ -122,7 +122,7 @@ extension TabletHost {
         $0.goal(of: id) == recordedGoal(of: replica) && goals.catalogIsClean(after: $0)
       } == true
     if goal != 0, !isClean {
-      let (began, giveUp) = (replica.appliedTime, replica.now + Self.backupPatience)
+      let (began, giveUp) = (replica.appliedTime, replica.now + Self.backupTimeout)
       guard await forgetPast(of: replica) else { return }
       giveUpBacklog(of: replica, because: "a placement rule has values erased")
       if id == .catalog {
@@ -154,7 +154,7 @@ extension TabletHost {
   }
 
   /// For so long the catalog keeps its history for the next increment. It keeps it for a slot without a limit.
-  private static var backupPatience: UInt64 { 120_000_000_000 }
+  private static var backupTimeout: UInt64 { 120_000_000_000 }
   /// A request whose answer was lost is repeated within this time, also at a new leader.
   private static var answerNanoseconds: UInt64 { 5_000_000_000 }
   /// Followers that are not away have an entry after this time.

@@ -100,14 +100,14 @@ package struct TabletSettings: Sendable {
   package var workTicks = 150
   /// How long a preferred replica that did not take the lead is left alone, in nanoseconds.
   package var preferencePauseNanoseconds: UInt64 = 60_000_000_000
-  /// How long a leader that cuts its tablet keeps new statements waiting at first, in nanoseconds (`cutPatience`).
+  /// How long a leader that cuts its tablet keeps new statements waiting at first, in nanoseconds (`cutTimeout`).
   package var handOverNanoseconds: UInt64 = 300_000_000
   /// How long a leader that hands over waits for running statements, and for large transactions to spill, in nanoseconds.
   package var drainNanoseconds: UInt64 = 3_000_000_000
   /// Bytes of writes and locks that a leader hands over through the log.
   package var handedOverBytesMax = 8 << 20
   /// How long a node that stops waits for an heir to take the lead of a tablet, in nanoseconds.
-  package var heirPatienceNanoseconds: UInt64 = 500_000_000
+  package var heirTimeoutNanoseconds: UInt64 = 500_000_000
   /// Elections that the replicas of a loop begin in one tick, beside the catalog's.
   package var campaignsPerTick = 64
   /// Leaders that are handed over in one look for preferred leaders.
@@ -134,7 +134,7 @@ package struct TabletSettings: Sendable {
   /// Writes that may wait at a leader, for locks or for consensus; above it, requests are told to come again.
   package var operationsMax = 20_000
   /// How long a leader tries to hand over what a full disk keeps it from writing before it refuses writes, in nanoseconds.
-  package var fullDiskPatienceNanoseconds: UInt64 = 3_000_000_000
+  package var fullDiskTimeoutNanoseconds: UInt64 = 3_000_000_000
   /// How long the log waits for a sync before the disk counts as stalled, in nanoseconds.
   package var stallNanoseconds: UInt64 = 2_000_000_000
   /// The same before a leader goes whose followers have synced: as long as they would wait for a silent one.

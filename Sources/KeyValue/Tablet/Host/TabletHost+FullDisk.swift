@@ -24,7 +24,7 @@ extension TabletHost {
       }
     }
     guard let fullSince else { return }
-    let refuses = now >= fullSince + environment.settings.fullDiskPatienceNanoseconds
+    let refuses = now >= fullSince + environment.settings.fullDiskTimeoutNanoseconds
     let triesFlushes = ticks % UInt64(environment.settings.fullFlushTicks) == 0
     for id in replicas.keys.sorted() {
       guard let replica = replicas[id] else { continue }

@@ -105,7 +105,7 @@ extension TabletHost {
 
   /// The source's store, once it has every version up to the link's time. Nil where it will not have them soon.
   private func awaitRows(for request: LinkRequest) async -> (any Store)? {
-    let end = environment.runtime.clock.monotonicNanoseconds() + Self.linkPatience
+    let end = environment.runtime.clock.monotonicNanoseconds() + Self.linkTimeout
     let time = request.link.sourceTime
     while let replica = replicas[request.source], replica.now < end, !isStopped {
       if replica.closedTimes.closed(at: time, applied: replica.raft.appliedIndex) != nil {
@@ -125,7 +125,7 @@ extension TabletHost {
     return nil
   }
 
-  private static var linkPatience: UInt64 { 3_000_000_000 }
+  private static var linkTimeout: UInt64 { 3_000_000_000 }
 
   /// Nil where the source has not got the keys, or their history.
   private func store(for request: LinkRequest) -> (any Store)? {

@@ -71,7 +71,7 @@ final class OpenTransaction {
   /// The gateway has its answers of all requests before.
   var floor: UInt64 = 0
   /// What it has written, by where the relations' rows lie.
-  private(set) var written: SmallDictionary<StorageID, WrittenRelation> = [:]
+  private(set) var written: SmallDictionary<StorageID, RelationWrites> = [:]
   /// The tablets that splits gave parts of it to, ascending. This tablet is the first of them if it got its part that way.
   var splits: [TabletID] = []
 
@@ -118,7 +118,7 @@ final class OpenTransaction {
 
   /// A statement has written rows of a version of a relation.
   func note(writing relation: TableID, version: UInt32, in storage: StorageID, statement: UInt32) {
-    var noted = written[storage] ?? WrittenRelation(relation: relation, oldestVersion: version, since: statement)
+    var noted = written[storage] ?? RelationWrites(relation: relation, oldestVersion: version, since: statement)
     // The transaction has attached and detached a table, whose index is another relation now.
     if noted.relation != relation { (noted.relation, noted.oldestVersion) = (relation, version) }
     noted.oldestVersion = min(noted.oldestVersion, version)
@@ -271,7 +271,7 @@ extension OpenTransaction {
     lastHeard -= min(now, try reader.readVarint())
     for _ in 0..<(try reader.readCount(minimumSize: 5)) {
       let storage = StorageID(table: try reader.readNarrow(), index: try reader.readNarrow())
-      written[storage] = WrittenRelation(
+      written[storage] = RelationWrites(
         relation: TableID(try reader.readNarrow()), oldestVersion: try reader.readNarrow(),
         since: try reader.readNarrow())
     }

@@ -12,8 +12,8 @@ extension TabletLeader {
     let current = catalog.tablets[id] ?? tablet.descriptor
     let replicas = current.replicas
     guard let first = replicas.first, ReplicaID(first.replica) != tablet.replica else { return [] }
-    let standIns = catalog.standIns(of: current).map { ReplicaID($0.replica) }
-    if !standIns.isEmpty { return [ReplicaID(first.replica)] + standIns.prefix { $0 != tablet.replica } }
+    let remoteSessions = catalog.remoteSessions(of: current).map { ReplicaID($0.replica) }
+    if !remoteSessions.isEmpty { return [ReplicaID(first.replica)] + remoteSessions.prefix { $0 != tablet.replica } }
     guard let rule = catalog.rule(for: current) else { return [ReplicaID(first.replica)] }
     func preference(_ node: NodeID) -> Int { catalog.nodes[node].map { rule.leaderPreference(at: $0.place) } ?? .max }
     let own = preference(environment.node)

@@ -43,16 +43,16 @@ extension TabletLeader {
 
   /// For how long a cut keeps new statements waiting. It grows while the cut is put off, to ten times as long: commits
   /// across regions may take a second, and there may always be some.
-  var cutPatience: UInt64 {
+  var cutTimeout: UInt64 {
     let least = environment.settings.handOverNanoseconds
     return min(10 * least, least + (wantedCut.map { now - $0.since } ?? 0) / 4)
   }
 
   /// Whether a transaction has been open for so long that it will hardly end while a merge waits.
-  var hasLongTransaction: Bool { transactions.keys.contains { isOlderThanPatience($0.start) } }
+  var hasLongTransaction: Bool { transactions.keys.contains { isOlderThanTimeout($0.start) } }
 
-  private func isOlderThanPatience(_ time: HybridTime) -> Bool {
-    time.microseconds + cutPatience / 1_000 < environment.clock.latest().microseconds
+  private func isOlderThanTimeout(_ time: HybridTime) -> Bool {
+    time.microseconds + cutTimeout / 1_000 < environment.clock.latest().microseconds
   }
 
   // MARK: Open transactions at a split
@@ -61,7 +61,7 @@ extension TabletLeader {
   var drainsSoon: Bool {
     fitsHandOver && slicing.allSatisfy { $0.0.computing == nil }
       && tablet.ledger.staged.allSatisfy {
-        transactions[$0.key]?.isOpen == true || !isOlderThanPatience($0.value.since)
+        transactions[$0.key]?.isOpen == true || !isOlderThanTimeout($0.value.since)
       }
   }
 

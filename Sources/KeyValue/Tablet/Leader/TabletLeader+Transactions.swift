@@ -242,7 +242,7 @@ extension TabletLeader {
         var keys = staged.locks.filter { $0.strength == strength }.map(\.key).sorted(by: KeyRange.isLess)
         if staged.spill != nil {
           if strength.conflicts(with: .noKeyUpdate) { keys.removeAll(where: written.contains) }
-          keys = locks.free(LockTable.Wish(keys: keys, strength: strength), for: transaction.owner)
+          keys = locks.free(LockRequest(keys: keys, strength: strength), for: transaction.owner)
         }
         adopt(keys, strength, for: transaction)
       }
@@ -251,7 +251,7 @@ extension TabletLeader {
     // that was not changed; elsewhere the strongest lock does.
     for (transaction, staged) in prepared {
       let keys = staged.documents.map(\.documentKey)
-      let free = locks.free(LockTable.Wish(keys: keys, strength: .update), for: transaction.owner)
+      let free = locks.free(LockRequest(keys: keys, strength: .update), for: transaction.owner)
       adopt(free, .update, for: transaction)
       if free.count < keys.count {
         probe("a new leader adopts a row beside a lock on its key")
@@ -264,7 +264,7 @@ extension TabletLeader {
   private func adopt(_ keys: [[UInt8]], _ strength: RowLockStrength, for transaction: OpenTransaction) {
     if keys.isEmpty { return }
     let isGranted = locks.acquire(
-      LockTable.Wish(keys: keys, strength: strength), request: drawNumber(), owner: transaction.owner,
+      LockRequest(keys: keys, strength: strength), request: drawNumber(), owner: transaction.owner,
       holdsWhileWaiting: true)
     precondition(isGranted, "\(transaction.id) and another transaction have staged the same row of \(id)")
   }

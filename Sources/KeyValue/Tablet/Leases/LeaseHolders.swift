@@ -33,7 +33,7 @@ final class LeaseHolders {
   private var hasOutdatedRoll = false
 
   private static let repeatNanoseconds: UInt64 = 400_000_000
-  private static let patienceNanoseconds: UInt64 = 1_000_000_000
+  private static let timeoutNanoseconds: UInt64 = 1_000_000_000
   /// Beyond so many, a notice names all keys of the relations.
   private static let keysMax = 256
 
@@ -150,7 +150,7 @@ final class LeaseHolders {
       if own.endsLease { own.keys = [.everything] }
       leader.turns.add(.notify(node, own))
     }
-    if now >= silentSince + Self.patienceNanoseconds, !holder.isBeingRevoked {
+    if now >= silentSince + Self.timeoutNanoseconds, !holder.isBeingRevoked {
       holder.isBeingRevoked = true
       leader.turns.add(.revoke(node, epoch: holder.epoch, in: leader.id))
     }

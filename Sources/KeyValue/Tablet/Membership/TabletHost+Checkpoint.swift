@@ -106,13 +106,13 @@ extension TabletHost {
         replica.probe("the copy of a checkpoint is interrupted")
       }
       await loop.sleep(nanoseconds: environment.settings.tickNanoseconds)
-      guard let lastRead = checkpoints[key]?.lastRead, replica.now < lastRead + Self.resumePatience, replica.leads,
+      guard let lastRead = checkpoints[key]?.lastRead, replica.now < lastRead + Self.resumeTimeout, replica.leads,
         !replica.isRemoved, replica.raft.configuration.contains(key.follower)
       else { throw CheckpointError(description: "the copy was interrupted, and is not resumed") }
     }
   }
 
-  private static var resumePatience: UInt64 { 60_000_000_000 }
+  private static var resumeTimeout: UInt64 { 60_000_000_000 }
   private static var checkpointTimeout: UInt64 { 600_000_000_000 }
 
   /// A follower asks for a piece of the checkpoint that it was offered.

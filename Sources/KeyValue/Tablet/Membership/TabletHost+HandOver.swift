@@ -19,7 +19,7 @@ extension TabletHost {
     let began = clock.monotonicNanoseconds()
     var drained = began
     // The heirs may be stopping, too.
-    while !isStopped, clock.monotonicNanoseconds() < drained + settings.heirPatienceNanoseconds {
+    while !isStopped, clock.monotonicNanoseconds() < drained + settings.heirTimeoutNanoseconds {
       beginHandOvers()
       let phases = replicas.values.compactMap { $0.leader?.handOver?.phase }
       if phases.isEmpty { return }

@@ -17,7 +17,7 @@ extension TabletHost {
   /// Backlogs that a host sends at a time. Together they must not fill the transport's queue, which would drop heartbeats.
   private static var backlogsAtOnce: Int { 4 }
   /// For how long a follower may acknowledge nothing, in nanoseconds.
-  private static var backlogPatience: UInt64 { 10_000_000_000 }
+  private static var backlogTimeout: UInt64 { 10_000_000_000 }
 
   func serveLagging(_ follower: ReplicaID, of tablet: TabletID) {
     let key = CheckpointKey(tablet: tablet, follower: follower)
@@ -66,7 +66,7 @@ extension TabletHost {
     let tick = environment.settings.tickNanoseconds
     var acknowledged = (index: LogIndex.zero, time: replica.now)
     var sent: (last: LogIndex, hint: LogPosition?, time: UInt64)?
-    while replicas[replica.id] === replica, !isStopped, replica.now < acknowledged.time + Self.backlogPatience,
+    while replicas[replica.id] === replica, !isStopped, replica.now < acknowledged.time + Self.backlogTimeout,
       let progress = replica.raft.progress().first(where: { $0.id == follower }), progress.isActive || installed != nil
     {
       let match = max(progress.match, installed ?? .zero)

@@ -82,7 +82,7 @@ extension TabletHost {
     loop.spawn {
       var writer = ByteWriter()
       writer.writeVarint(tablet.rawValue)
-      let bytes = try? await self.environment.call(leader, .closedTime, writer.bytes, Self.closedTimePatience)
+      let bytes = try? await self.environment.call(leader, .closedTime, writer.bytes, Self.closedTimeTimeout)
       await self.heard(bytes.flatMap { try? TabletAnswer(decoding: $0, Served.init(from:)) }, of: tablet)
     }
   }
@@ -93,5 +93,5 @@ extension TabletHost {
     if case .done(let closed)? = answer { replica.closedTimes.heard(closed, applied: replica.raft.appliedIndex) }
   }
 
-  private static var closedTimePatience: UInt64 { 2_000_000_000 }
+  private static var closedTimeTimeout: UInt64 { 2_000_000_000 }
 }

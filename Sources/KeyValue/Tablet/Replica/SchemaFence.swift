@@ -91,12 +91,12 @@ extension TabletReplica {
 }
 
 extension TabletLeader {
-  private static let fencePatienceNanoseconds: UInt64 = 1_000_000_000
+  private static let fenceTimeoutNanoseconds: UInt64 = 1_000_000_000
 
   /// A gateway may fence a table before it changes it, and fail in between. The leader then has the table's version raised.
   /// Where this node's catalog is only behind, the catalog refuses that.
   func liftAbandonedFences() {
-    let late = fencedSince.filter { now > $0.value + Self.fencePatienceNanoseconds }
+    let late = fencedSince.filter { now > $0.value + Self.fenceTimeoutNanoseconds }
     for id in late.keys.sorted() {
       fencedSince[id] = nil
       guard let table = environment.catalog.current.tables[id], !tablet.isCurrent(id, table.version),

@@ -71,7 +71,7 @@ extension TabletReplica {
 }
 
 /// What a transaction has written of one relation.
-struct WrittenRelation {
+struct RelationWrites {
   var relation: TableID
   /// The oldest version that something was written under.
   var oldestVersion: UInt32

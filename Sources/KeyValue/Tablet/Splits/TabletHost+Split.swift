@@ -49,7 +49,7 @@ extension TabletHost {
     // The fork would wait for the same thread.
     if !cut.leavesNothing, seconds < 5, replicas.values.contains(where: \.isFlushing) { return }
     leader.cutPossibleSince = nil
-    leader.splitting = Splitting(cut: cut, end: replica.now + leader.cutPatience)
+    leader.splitting = Splitting(cut: cut, end: replica.now + leader.cutTimeout)
     leader.proposePostponed()
     let id = replica.id
     loop.spawn { await self.awaitQuiet(in: id) }

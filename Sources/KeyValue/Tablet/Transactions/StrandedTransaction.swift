@@ -14,7 +14,7 @@ package struct StrandedTransaction: Sendable {
   package let loss: RegionLoss
 
   /// Recovery decides sooner wherever it can.
-  private static let patienceNanoseconds: UInt64 = 3_000_000_000
+  private static let timeoutNanoseconds: UInt64 = 3_000_000_000
 
   static func all(at leader: TabletLeader) -> [StrandedTransaction] {
     leader.unresolvedSince.sorted { $0.key < $1.key }.compactMap { id, since in
@@ -23,7 +23,7 @@ package struct StrandedTransaction: Sendable {
   }
 
   private init?(_ id: TransactionID, waited: UInt64, at leader: TabletLeader) {
-    guard waited >= Self.patienceNanoseconds, let staged = leader.tablet.ledger.staged[id], staged.prepareTime != nil,
+    guard waited >= Self.timeoutNanoseconds, let staged = leader.tablet.ledger.staged[id], staged.prepareTime != nil,
       let anchor = staged.anchor, anchor != .ofGateway, leader.resolving[id] == nil,
       let services = leader.environment.peers.services,
       let loss = ([anchor] + staged.participants).lazy.compactMap({ services.loss($0, waited) }).first

@@ -25,7 +25,7 @@ struct ReplicaComparison {
   /// Nodes that are not asked again.
   private var silent: Set<NodeID> = []
 
-  private static let patienceNanoseconds: UInt64 = 10_000_000_000
+  private static let timeoutNanoseconds: UInt64 = 10_000_000_000
 
   init(of relation: TableDescriptor, at time: HybridTime, by router: Router, deadline: Deadline?) {
     (self.relation, self.time, self.router, self.deadline) = (relation, time, router, deadline)
@@ -54,7 +54,7 @@ struct ReplicaComparison {
 
   private mutating func compare(_ rows: [Row], upTo end: [UInt8]) async throws(SQLError) {
     let expected = try encoded(rows)
-    var giveUp = router.now + Self.patienceNanoseconds
+    var giveUp = router.now + Self.timeoutNanoseconds
     // Each round looks the tablet up again: it may be split, merged or moved meanwhile.
     while let (tablet, selection) = firstShare(upTo: end), let range = selection.hull {
       var answers: [NodeID: [Row]] = [:]
@@ -69,7 +69,7 @@ struct ReplicaComparison {
         let share = try keyed(rows).filter { range.contains($0.key) }
         note(share, try keyed(found), in: Replica(tablet: tablet.id, node: node))
       }
-      (position, giveUp) = (range.upper, router.now + Self.patienceNanoseconds)
+      (position, giveUp) = (range.upper, router.now + Self.timeoutNanoseconds)
     }
     position = end
   }

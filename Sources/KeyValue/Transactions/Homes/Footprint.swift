@@ -7,7 +7,7 @@ import Values
 /// What a statement has added to a borrowed transaction. The gateway needs it to commit or to roll back.
 struct Footprint: Sendable {
   struct Part {
-    var stake: Loan.Stake
+    var lentParticipant: Loan.LentParticipant
     /// With those that the home has learned of.
     var splits: [TabletID]
     var pendingBytes: Int
@@ -35,7 +35,7 @@ struct Footprint: Sendable {
     statement = state.statements.last
     parts = state.participants.all.map {
       Part(
-        stake: Loan.Stake($0), splits: $0.splits, pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
+        lentParticipant: Loan.LentParticipant($0), splits: $0.splits, pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
         contenderCount: $0.contenderCount,
         relations: Dictionary(uniqueKeysWithValues: $0.relations.map { ($0, $1) }))
     }
@@ -55,7 +55,7 @@ struct Footprint: Sendable {
   {
     // A new tablet comes behind the one that it was split from, and inherits what the earlier statements have there.
     for part in parts {
-      let id = part.stake.tablet
+      let id = part.lentParticipant.tablet
       let isNew = !state.participants.contains(id)
       let tablet = isNew ? descriptor(id) : nil
       guard !isNew || tablet != nil, state.participants.divide(id, as: tablet, among: part.splits) else { return false }

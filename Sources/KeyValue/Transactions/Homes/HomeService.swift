@@ -121,7 +121,7 @@ extension Gateway {
     let transaction = GatewayTransaction(id: loan.id, options: loan.options, gateway: self, borrowing: borrowing)
     let catalog = catalog
     guard catalog.version == loan.catalogVersion, catalogIsCurrent, transactions[loan.id] == nil,
-      let participants = Participants(loan.stakes, in: catalog)
+      let participants = Participants(loan.lentParticipants, in: catalog)
     else { return nil }
     transaction.state.withLock { state in
       state.participants = participants

@@ -50,7 +50,7 @@ struct Lending {
         tablet: tablet.id, catalogVersion: catalog.version, id: transaction.id, options: options,
         snapshot: state.snapshot.time, statement: state.statements.last,
         firstRequest: gateway.router.ids.skip(UInt64(Loan.numberCount)),
-        stakes: state.participants.all.map(Loan.Stake.init), bytes: statement.bytes)
+        lentParticipants: state.participants.all.map(Loan.LentParticipant.init), bytes: statement.bytes)
       loan.options.lockTimeoutMilliseconds = state.lockTimeoutMilliseconds
       if statement.mayCommit, state.participants.all.isEmpty, state.reads.byTablet.isEmpty {
         let ticket = gateway.router.ids.next()
@@ -128,8 +128,8 @@ struct Lending {
 
   private func take(_ returned: LoanReturn) async throws(SQLError) -> HomeOutcome {
     RoundTripMeter.current?.add(remote: returned.trips.remote)
-    for part in returned.footprint?.parts ?? [] where catalog.tablets[part.stake.tablet] == nil {
-      await gateway.awaitTablet(part.stake.tablet)
+    for part in returned.footprint?.parts ?? [] where catalog.tablets[part.lentParticipant.tablet] == nil {
+      await gateway.awaitTablet(part.lentParticipant.tablet)
     }
     let isAdded = returned.footprint.map(add) ?? true
     guard let bytes = returned.bytes, isAdded else {

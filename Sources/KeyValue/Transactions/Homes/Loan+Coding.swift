@@ -15,7 +15,7 @@ extension Loan {
     writer.writeOptional(snapshot) { $0.writeFixed($1.rawValue) }
     writer.writeVarint(UInt64(statement))
     writer.writeVarint(firstRequest)
-    writer.writeArray(stakes) { $1.write(to: &$0) }
+    writer.writeArray(lentParticipants) { $1.write(to: &$0) }
     writer.writeOptional(commit) { writer, commit in
       writer.writeVarint(commit.sequence)
       writer.writeVarint(commit.floor)
@@ -38,7 +38,7 @@ extension Loan {
     statement = try reader.readNarrow()
     firstRequest = try reader.readVarint()
     guard statement < .max / 2, firstRequest < .max / 2 else { throw .malformed(what: "numbers of a loan") }
-    stakes = try reader.readArray { reader throws(CodingError) in try Stake(from: &reader) }
+    lentParticipants = try reader.readArray { reader throws(CodingError) in try LentParticipant(from: &reader) }
     commit = try reader.readOptional { reader throws(CodingError) in (try reader.readVarint(), try reader.readVarint())
     }
     values = try reader.readByTable { reader throws(CodingError) in try reader.readValues() }
@@ -46,7 +46,7 @@ extension Loan {
   }
 }
 
-extension Loan.Stake {
+extension Loan.LentParticipant {
   func write(to writer: inout ByteWriter) {
     writer.writeVarint(tablet.rawValue)
     writer.writeOptional(epoch) { $0.writeFixed($1) }
@@ -92,7 +92,7 @@ extension Footprint {
   func write(to writer: inout ByteWriter) {
     writer.writeVarint(UInt64(statement))
     writer.writeArray(parts) { writer, part in
-      part.stake.write(to: &writer)
+      part.lentParticipant.write(to: &writer)
       writer.writeArray(part.splits) { $0.writeVarint($1.rawValue) }
       writer.writeCount(part.pendingBytes)
       writer.write(part.locksRows)
@@ -115,7 +115,7 @@ extension Footprint {
     statement = try reader.readNarrow()
     parts = try reader.readArray { reader throws(CodingError) in
       Part(
-        stake: try Loan.Stake(from: &reader),
+        lentParticipant: try Loan.LentParticipant(from: &reader),
         splits: try reader.readArray { reader throws(CodingError) in TabletID(try reader.readVarint()) },
         pendingBytes: try reader.readNarrow(), locksRows: try reader.readBool(),
         contenderCount: try reader.readNarrow(),

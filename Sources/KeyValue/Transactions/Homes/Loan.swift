@@ -17,7 +17,7 @@ package struct Loan: Sendable {
   /// The last one before the loan.
   var statement: UInt32
   var firstRequest: UInt64
-  var stakes: [Stake]
+  var lentParticipants: [LentParticipant]
   /// Set where the home may commit. The gateway can then settle that request.
   var commit: (sequence: UInt64, floor: UInt64)?
   var values: [TableID: [Int64]] = [:]
@@ -27,7 +27,7 @@ package struct Loan: Sendable {
   var commitID: RequestID? { commit.map { RequestID(client: id.client, sequence: $0.sequence) } }
 
   /// What a request has to say to a tablet that knows the transaction.
-  struct Stake {
+  struct LentParticipant {
     var tablet: TabletID
     var epoch: UInt64?
     var lastKept: UInt32
@@ -35,7 +35,7 @@ package struct Loan: Sendable {
   }
 }
 
-extension Loan.Stake {
+extension Loan.LentParticipant {
   init(_ participant: Participant) {
     self.init(
       tablet: participant.tablet.id, epoch: participant.epoch, lastKept: participant.lastKept,

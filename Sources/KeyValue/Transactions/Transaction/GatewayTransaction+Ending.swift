@@ -100,13 +100,13 @@ extension GatewayTransaction {
 
   /// Begins something, and ends when that is done, or after a while.
   private func attempt(_ work: @escaping @Sendable () async -> Void) -> Task<Void, Never> {
-    let patience = router.loop.spawn { _ = await self.router.loop.sleep(nanoseconds: Self.endPatience) }
+    let timeout = router.loop.spawn { _ = await self.router.loop.sleep(nanoseconds: Self.endTimeout) }
     router.loop.spawn {
       await work()
-      patience.cancel()
+      timeout.cancel()
     }
-    return patience
+    return timeout
   }
 
-  private static var endPatience: UInt64 { 500_000_000 }
+  private static var endTimeout: UInt64 { 500_000_000 }
 }

@@ -461,7 +461,7 @@ extension GatewayTransaction {
       guard isOlder else { return false }
       let since = state.olderSince ?? now
       state.olderSince = since
-      return now - since < router.settings.schemaPatienceNanoseconds
+      return now - since < router.settings.schemaTimeoutNanoseconds
     }
   }
 }

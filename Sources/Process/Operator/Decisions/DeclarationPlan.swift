@@ -1,4 +1,4 @@
-import Passwords
+import Crypto
 import Values
 
 /// The statements that give a cluster the roles and databases of its spec. It touches none that the spec does not name.

@@ -1,5 +1,5 @@
+import Crypto
 import Foundation
-import Passwords
 import Runtime
 import Security
 

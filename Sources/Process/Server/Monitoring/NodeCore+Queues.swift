@@ -1,6 +1,6 @@
 import Node
 import Operations
-import RedisWire
+import RedisServer
 import Scheduling
 import Schema
 import SessionRegistry

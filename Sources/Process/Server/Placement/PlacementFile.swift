@@ -1,9 +1,9 @@
 import Keys
 import Operations
 import PlacementRules
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Values
 import Yams
 

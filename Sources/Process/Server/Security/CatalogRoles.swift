@@ -1,5 +1,5 @@
+import Crypto
 import Node
-import Passwords
 import Schema
 import Security
 import SessionState

@@ -1,6 +1,6 @@
 import Console
+import Crypto
 import Foundation
-import Passwords
 import Runtime
 import Security
 

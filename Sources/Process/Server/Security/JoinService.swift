@@ -1,7 +1,7 @@
 import CatalogChanges
+import Crypto
 import Keys
 import Node
-import Passwords
 import Runtime
 import Schema
 import Security

@@ -133,7 +133,7 @@ extension StatementBinder {
         plan.locking = locking
         return
       }
-      // Of several clauses the strongest lock and the least patience count.
+      // Of several clauses the strongest lock and the least timeout count.
       let policies: [LockWaitPolicy] = [.noWait, .skipLocked, .wait]
       plan.locking = RowLocking(
         strength: max(before.strength, locking.strength),

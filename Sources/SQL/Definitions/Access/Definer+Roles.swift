@@ -1,6 +1,6 @@
 import Binder
+import Crypto
 import Keys
-import Passwords
 import Runtime
 import Schema
 import SessionState

@@ -44,7 +44,7 @@ package struct IndexTraining: Sendable {
       while try await scan.next({ row throws(SQLError) in
         if table.partition(of: row) == number, let value = try maker.keys(of: row)?.last { trainer.add(value) }
       }) != nil {}
-      while trainer.step() { try await Pace.breathe() }
+      while trainer.step() { try await Pace.yieldIfDue() }
       guard let bytes = trainer.model else {
         models.set(nil, ofPartition: number)
         continue

@@ -71,7 +71,7 @@ final class RecordSorter {
 
   /// The next records in order; nil at the end. Nothing can be added after the first call.
   func next() async throws(SQLError) -> RecordBuffer? {
-    try await Pace.breathe()
+    try await Pace.yieldIfDue()
     if merging == nil { try await beginMerge() }
     guard var heap = merging, let first = heap.first else { return nil }
     defer { merging = heap }

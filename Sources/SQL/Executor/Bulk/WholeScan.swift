@@ -32,7 +32,7 @@ package struct WholeScan {
   /// Calls `body` with each row of the next batch. The other columns are NULL.
   /// - Returns: the number of rows; nil at the end.
   package mutating func next(_ body: (Row) throws(SQLError) -> Void) async throws(SQLError) -> Int? {
-    try await Pace.breathe()
+    try await Pace.yieldIfDue()
     if blocks == nil, rest.isEmpty { return nil }
     guard let block = try await nextBlock() else { return nil }
     if block.count == 0 { return 0 }

@@ -38,7 +38,7 @@ package struct SnapshotRows {
     while let rows = try await batches.next() {
       for start in stride(from: 0, to: rows.count, by: Self.rowsAtOnce) {
         try await body(Array(rows[start...].prefix(Self.rowsAtOnce)))
-        try await Pace.breathe()
+        try await Pace.yieldIfDue()
       }
     }
   }

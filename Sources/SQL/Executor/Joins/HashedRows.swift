@@ -76,7 +76,7 @@ final class HashedRows {
         unkeyed = []
         return memory.hold(0)
       }
-      try await Pace.breathe()
+      try await Pace.yieldIfDue()
     }
   }
 

@@ -46,7 +46,7 @@ package final class LockingCursor: Operator, @unchecked Sendable {
     // Subqueries that run once come before the locks, and `LIMIT 0` never opens them.
     while link.locks == nil {
       switch try opened.next() {
-      case .pause: try await Pace.breathe()
+      case .pause: try await Pace.yieldIfDue()
       case .wait(let work): try await work()
       case .lookup(let lookup): try await lookup.serve()
       case .end: return

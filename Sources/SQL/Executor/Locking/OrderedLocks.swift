@@ -74,7 +74,7 @@ final class OrderedLocks {
     var (locked, isFirst): ([Row], Bool) = ([], true)
     let fetchCount = cursor?.fetchCount ?? .max
     while !isOver, locked.isEmpty || wanted > 0 && locked.count < min(fetchCount, Self.batchCount) {
-      if !exchange(&isFirst, with: false) { try await Pace.breathe() }
+      if !exchange(&isFirst, with: false) { try await Pace.yieldIfDue() }
       let limit = min(max(wanted, 1), fetchCount - locked.count, Self.batchCount)
       let count = min(limit + spareCount, Self.batchCount)
       if waiting.isEmpty { try await findCandidates(count) }

@@ -73,7 +73,7 @@ extension Operator {
         throw error
       }
       switch step {
-      case .pause: try await Pace.breathe()
+      case .pause: try await Pace.yieldIfDue()
       case .wait(let work): try await work()
       case .lookup(let lookup): try await lookup.serve()
       case let result: return result
@@ -105,7 +105,7 @@ extension Operator {
         continue
       case .end: return ListedRows(rows)
       case .columns: throw SQLError(.internalError, "a query yields columns to a reader of rows")
-      case .pause: work = Pace.breathe
+      case .pause: work = Pace.yieldIfDue
       case .wait(let own): work = own
       case .lookup(let lookup): work = lookup.serve
       }

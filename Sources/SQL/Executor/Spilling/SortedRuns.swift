@@ -33,7 +33,7 @@ final class SortedRuns {
       let merged = SpilledRows(in: space, memoryMax: memoryMax)
       let cursor = MergeOperator(runs.suffix(Self.mergedTogether).map(\.rows.reader), sorter)
       while let rows = try await cursor.nextRows() {
-        try await Pace.breathe()
+        try await Pace.yieldIfDue()
         try await merged.append(rows)
       }
       let file = try await merged.finish()

@@ -131,7 +131,7 @@ package struct SpillSpace: Sendable {
     _ work: @escaping @Sendable () throws -> Value
   ) async throws(SQLError) -> Value {
     // Reading back what was written may be all that a query still does.
-    try await Pace.breathe()
+    try await Pace.yieldIfDue()
     let result = await withCheckedContinuation { continuation in
       worker.submit(on: loop, work) { continuation.resume(returning: $0) }
     }

@@ -50,7 +50,7 @@ final class SpilledDistinct {
     while true {
       if waiting.isEmpty {
         guard state.sizeEstimate <= memoryMax else { throw .tooMuchMemory("One group", memoryMax) }
-        try await Pace.breathe()
+        try await Pace.yieldIfDue()
         waiting = (try await merged.nextRows() ?? [])[...]
       }
       guard let row = waiting.first, groups.compare(row, group) == 0 else { return try state.finish() }

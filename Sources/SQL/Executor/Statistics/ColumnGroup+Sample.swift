@@ -15,7 +15,7 @@ extension ColumnGroup {
     var open = single.indices.map { (places: [$0], numbering: single[$0]) }
     while let (places, numbering) = open.popLast() {
       for next in single.indices where next > places[places.count - 1] {
-        try await Pace.breathe()
+        try await Pace.yieldIfDue()
         let combined = Numbering(zip(numbering.numbers, single[next].numbers).map { $0 * sample.count + $1 })
         let count = ColumnStatistics.distinctCount(
           seen: combined.counts.count, once: combined.counts.count { $0 == 1 }, among: sample.count, of: rowCount)

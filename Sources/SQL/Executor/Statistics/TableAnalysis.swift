@@ -138,7 +138,7 @@ package struct TableAnalysis: Sendable {
       statistics.setRowCounts(ofPartitions: sample.rowCounts(of: numbers))
     }
     for (place, position) in positions.enumerated() {
-      try await Pace.breathe()
+      try await Pace.yieldIfDue()
       statistics.columns[table.columns[position].id] = ColumnStatistics(
         kept.map { $0[place] }, of: table.columns[position].type, rowCount: rowCount,
         isUnique: table.isUnique(position))
@@ -175,7 +175,7 @@ package struct TableAnalysis: Sendable {
     let (rows, rowCount) = try await sample(subjects, of: table, in: ranges, size: Self.expressionSampleSize).even()
     var all: [ExpressionStatistics] = []
     for (place, subject) in subjects.enumerated() {
-      try await Pace.breathe()
+      try await Pace.yieldIfDue()
       all.append(ExpressionStatistics(subject, sample: rows.map { $0[place] }, rowCount: rowCount))
     }
     return all

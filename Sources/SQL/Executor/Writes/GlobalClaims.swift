@@ -99,7 +99,7 @@ struct GlobalClaims {
       var reads: [TableRead] = []
       for (claim, own) in zip(claims, parts) where round < own.count {
         // COPY writes on its session's loop.
-        if own[round].count * claim.key.numbers.count > 500 { try await Pace.breathe() }
+        if own[round].count * claim.key.numbers.count > 500 { try await Pace.yieldIfDue() }
         reads.append(try claim.key.read(rivalsOf: own[round]))
       }
       for (read, found) in zip(reads, try await keyValues.probe(reads, probe)) where !found.isEmpty {

@@ -77,7 +77,7 @@ extension FunctionLibrary {
     for function in [FunctionID.timeID, .anonymousTimeID] {
       define(function, .general { _, context in .uuid(timeID(at: context.clock(), random: context.random())) })
     }
-    for (function, digest, version) in [(FunctionID.md5ID, Digest.md5, 3), (.sha1ID, .sha1, 5)] {
+    for (function, digest, version) in [(FunctionID.md5ID, DigestAlgorithm.md5, 3), (.sha1ID, .sha1, 5)] {
       define(
         function,
         .general { (arguments, _) throws(SQLError) in
@@ -94,11 +94,11 @@ extension FunctionLibrary {
 }
 
 private func digest(_ arguments: [Datum], _: EvaluationContext) throws(SQLError) -> Datum {
-  .bytes(try Digest(named: try arguments.argument(1).string())(try arguments.argument(0).contents()))
+  .bytes(try DigestAlgorithm(named: try arguments.argument(1).string())(try arguments.argument(0).contents()))
 }
 
 private func hmac(_ arguments: [Datum], _: EvaluationContext) throws(SQLError) -> Datum {
-  let digest = try Digest(named: try arguments.argument(2).string())
+  let digest = try DigestAlgorithm(named: try arguments.argument(2).string())
   return .bytes(
     try digest.authenticating(try arguments.argument(0).contents(), key: try arguments.argument(1).contents()))
 }
@@ -119,10 +119,10 @@ extension UUIDValue {
   }
 }
 
-extension Digest {
+extension DigestAlgorithm {
   /// - Throws: 22023 for a name that `pgcrypto` does not know either.
   fileprivate init(named name: String) throws(SQLError) {
-    guard let known = Digest(rawValue: name.lowercased()) else {
+    guard let known = DigestAlgorithm(rawValue: name.lowercased()) else {
       throw SQLError(.invalidParameterValue, "Cannot use \"\(name)\": No such hash algorithm")
     }
     self = known

@@ -71,11 +71,11 @@ extension FunctionLibrary {
       return .bool(try QueryMatcher(try analyzer.query(ofWords: words, isPhrase: false)).matches(vector))
     }
     general("ts_rank_wttf", "ts_rank_wtt", "ts_rank_ttf", "ts_rank_tt") { (arguments, context) throws(SQLError) in
-      .float4(try Ranking(arguments, context).rank())
+      .float4(try SearchRanking(arguments, context).rank())
     }
     general("ts_rankcd_wttf", "ts_rankcd_wtt", "ts_rankcd_ttf", "ts_rankcd_tt") {
       (arguments, context) throws(SQLError) in
-      .float4(try Ranking(arguments, context).coverDensity())
+      .float4(try SearchRanking(arguments, context).coverDensity())
     }
   }
 

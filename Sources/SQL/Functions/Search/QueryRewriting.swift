@@ -4,11 +4,11 @@ import Values
 /// A `tsquery` as a tree in which `&` and `|` have any number of operands, for `ts_rewrite`.
 ///
 /// PostgreSQL sorts the operands, and the result shows its order: they stand here from right to left.
-struct QueryTree {
+struct SearchQueryTree {
   private static let depthMax = 500
 
   private var item: TextQuery.Item
-  private var operands: [QueryTree] = []
+  private var operands: [SearchQueryTree] = []
   private var depth = 0
   /// Set in a substitute, which is not searched again.
   private var isFinal = false
@@ -24,15 +24,15 @@ struct QueryTree {
     return try TextQuery(items)
   }
 
-  private init(_ item: TextQuery.Item, _ operands: [QueryTree]) {
+  private init(_ item: TextQuery.Item, _ operands: [SearchQueryTree]) {
     (self.item, self.operands, depth) = (item, operands, 1 + (operands.map(\.depth).max() ?? 0))
   }
 
   /// - Parameter merging: whether an `&` or `|` takes over the operands of an equal one below it, in any order.
   private init?(_ query: TextQuery, merging: Bool) throws(SQLError) {
-    var stack: [QueryTree] = []
+    var stack: [SearchQueryTree] = []
     for item in query.items {
-      var tree = QueryTree(item, [])
+      var tree = SearchQueryTree(item, [])
       for _ in 0..<item.operandCount {
         var operand = stack.removeLast()
         let isMerged = merging && operand.item == item && (item == .and || item == .or)
@@ -47,7 +47,7 @@ struct QueryTree {
     self = root
   }
 
-  private var sorted: QueryTree {
+  private var sorted: SearchQueryTree {
     var tree = self
     tree.operands = operands.map(\.sorted)
     if item == .and || item == .or { tree.operands.sort { $0.order($1) < 0 } }
@@ -55,7 +55,7 @@ struct QueryTree {
   }
 
   /// Negative if it comes first, and 0 for an equal tree. Weights and prefixes do not count.
-  private func order(_ other: QueryTree) -> Int {
+  private func order(_ other: SearchQueryTree) -> Int {
     if case .operand(let a) = item, case .operand(let b) = other.item {
       let (first, second) = (Self.checksum(a.word), Self.checksum(b.word))
       if first != second { return first > second ? -1 : 1 }
@@ -88,7 +88,7 @@ struct QueryTree {
     return Int32(bitPattern: ~sum)
   }
 
-  private func replacing(_ target: QueryTree, by substitute: QueryTree?) -> QueryTree? {
+  private func replacing(_ target: SearchQueryTree, by substitute: SearchQueryTree?) -> SearchQueryTree? {
     if isFinal { return self }
     if order(target) == 0 { return substitute }
     var tree = self
@@ -99,7 +99,7 @@ struct QueryTree {
         wanted.removeFirst()
         return false
       }
-      if wanted.isEmpty { tree = QueryTree(item, others + [substitute].compactMap { $0 }).sorted }
+      if wanted.isEmpty { tree = SearchQueryTree(item, others + [substitute].compactMap { $0 }).sorted }
     }
     if operands.isEmpty { return tree }
     tree.operands = tree.operands.compactMap { $0.replacing(target, by: substitute) }

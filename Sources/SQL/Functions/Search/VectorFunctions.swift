@@ -76,7 +76,7 @@ extension FunctionLibrary {
     }
     general("tsquery_rewrite") { (arguments, _) throws(SQLError) in
       let (query, target) = (try arguments.argument(0).textQuery(), try arguments.argument(1).textQuery())
-      return .bytes(try QueryTree.rewriting(query, target, as: try arguments.argument(2).textQuery()).held)
+      return .bytes(try SearchQueryTree.rewriting(query, target, as: try arguments.argument(2).textQuery()).held)
     }
     unary("tsquerytree") { (a) throws(SQLError) in
       // What an index can look for: nothing of a negation, or of an OR with one.

@@ -167,9 +167,9 @@ extension FunctionLibrary {
       .int8(Int64(try a.byteArray().reduce(0) { $0 + $1.nonzeroBitCount }))
     }
     unary("md5_bytea") { (a) throws(SQLError) -> Datum in
-      .text(hexadecimal(try Digest.md5(try a.byteArray())))
+      .text(hexadecimal(try DigestAlgorithm.md5(try a.byteArray())))
     }
-    for digest in Digest.allCases where digest != .md5 && digest != .sha1 {
+    for digest in DigestAlgorithm.allCases where digest != .md5 && digest != .sha1 {
       unary(Routine(name: "\(digest)_bytea")) { (a) throws(SQLError) -> Datum in .bytes(try digest(try a.byteArray())) }
     }
     binary("binary_encode") { (a, b) throws(SQLError) -> Datum in

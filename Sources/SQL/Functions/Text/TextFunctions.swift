@@ -280,7 +280,7 @@ extension FunctionLibrary {
           try arguments.argument(0).string().scalars, new, from: try arguments.argument(2).int4(), length: new.count))
     }
     unary("md5_text") { (a) throws(SQLError) -> Datum in
-      .text(hexadecimal(try Digest.md5(Array(try a.string().utf8))))
+      .text(hexadecimal(try DigestAlgorithm.md5(Array(try a.string().utf8))))
     }
     defineTextAssembly()
   }

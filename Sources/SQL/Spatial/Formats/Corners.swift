@@ -2,7 +2,7 @@ import Values
 
 // The formats of `box`, `cube` and `polygon`, which are lists of corners.
 
-extension Scanner {
+extension ShapeScanner {
   /// Numbers of `double precision` with commas between them, in brackets or not. Nil for anything else.
   /// - Parameter count: the most that it takes.
   fileprivate mutating func corner(count: Int) throws -> [Double]? {
@@ -22,7 +22,7 @@ extension Scanner {
 extension Box {
   init(parsing text: String, in workspace: Workspace) throws {
     for isEnclosed in [false, true] {
-      var scanner = try Scanner(text, in: workspace)
+      var scanner = try ShapeScanner(text, in: workspace)
       guard !isEnclosed || scanner.take("("), let first = try scanner.corner(count: 2), scanner.take(","),
         let second = try scanner.corner(count: 2), !isEnclosed || scanner.take(")"), scanner.next == nil,
         first.count + second.count == 4
@@ -37,7 +37,7 @@ extension Box {
 extension Cube {
   init(parsing text: String, in workspace: Workspace) throws {
     let malformed = SQLError(.invalidTextRepresentation, "invalid input syntax for cube")
-    var scanner = try Scanner(text, in: workspace)
+    var scanner = try ShapeScanner(text, in: workspace)
     let isEnclosed = scanner.take("[")
     let hasBrackets = scanner.next == UInt8(ascii: "(")
     guard let first = try scanner.corner(count: Cube.dimensionsMax), hasBrackets || !isEnclosed else { throw malformed }
@@ -68,7 +68,7 @@ extension Cube {
 extension Polygon {
   init(parsing text: String, in workspace: Workspace) throws {
     for isEnclosed in [false, true] {
-      var scanner = try Scanner(text, in: workspace)
+      var scanner = try ShapeScanner(text, in: workspace)
       guard !isEnclosed || scanner.take("(") else { continue }
       var corners = [try scanner.corner(count: 2)]
       while corners[corners.count - 1] != nil, scanner.take(",") {

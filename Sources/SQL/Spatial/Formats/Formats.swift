@@ -155,7 +155,7 @@ extension Geometry {
 
 extension Bounds {
   fileprivate init(parsing text: String, as kind: TypeKind, in workspace: Workspace) throws {
-    var scanner = try Scanner(text, in: workspace)
+    var scanner = try ShapeScanner(text, in: workspace)
     func corner() -> Vertex? {
       guard let x = scanner.number(), let y = scanner.number() else { return nil }
       return Vertex(x: x, y: y, z: kind == .box3d ? scanner.number() ?? 0 : 0)

@@ -2,7 +2,7 @@ import Values
 
 /// Reads well-known text, also with PostGIS's `SRID=4326;` before it.
 struct WKTReader {
-  private var scanner: Scanner
+  private var scanner: ShapeScanner
   private let workspace: Workspace
   /// What a mark has said, or the first vertex.
   private var dimensions: (hasZ: Bool, hasM: Bool)?
@@ -13,7 +13,7 @@ struct WKTReader {
 
   /// - Parameter takesAnyFormat: also WKB in hexadecimal digits, and GeoJSON, as the input of the types does.
   static func read(_ text: String, takesAnyFormat: Bool = false, in workspace: Workspace) throws -> Geometry {
-    var reader = WKTReader(scanner: try Scanner(text, in: workspace), workspace: workspace)
+    var reader = WKTReader(scanner: try ShapeScanner(text, in: workspace), workspace: workspace)
     var srid: Int32?
     if reader.scanner.take("SRID=") {
       guard let number = Int(reader.scanner.token()), reader.scanner.take(";") else { throw reader.malformed }

@@ -95,7 +95,7 @@ extension Section {
 
   /// A function whose result has the system and the dimensions of its first argument.
   mutating func part(
-    _ call: String, for types: String = "-", _ body: @escaping @Sendable (Shape, Call) throws -> Shape?
+    _ call: String, for types: String = "-", _ body: @escaping @Sendable (Shape, SpatialArguments) throws -> Shape?
   ) {
     function(call + " geometry", for: types) { call in
       let geometry = try call.geometry()
@@ -138,7 +138,7 @@ extension Section {
   }
 }
 
-extension Call {
+extension SpatialArguments {
   fileprivate func shape(ofKind kind: Shape.Kind) throws -> Shape? { try [geometry().shape].first { $0.kind == kind } }
 }
 

@@ -75,7 +75,7 @@ extension Section {
     "'0102000020110F00000200000093107C45F81B73C193107C45F81B73C193107C45F81B734193107C45F81B7341'"
 
   /// Between two corners of the box around all shapes of an array. It is empty where they are.
-  static func diagonal(_ call: Call) throws -> Geometry? {
+  static func diagonal(_ call: SpatialArguments) throws -> Geometry? {
     // One shape is in memory at a time.
     let boxes = try call.arguments.argument(0).array().elements.map { element in
       let one = try Geometry(held: element.byteArray(), in: Workspace(call.context))
@@ -85,7 +85,7 @@ extension Section {
     return boxes.first.map { Geometry(shape: Shape(line: corners), srid: $0.srid, hasZ: true) }
   }
 
-  private static func tile(_ call: Call) throws -> Geometry {
+  private static func tile(_ call: SpatialArguments) throws -> Geometry {
     let zoom = try call.integer(0)
     let margin = try call.number(4)
     guard let map = Bounds(of: try call.geometry(3)), map.low.x < map.high.x, map.low.y < map.high.y else {
@@ -109,7 +109,7 @@ extension Section {
   }
 
   /// Through points and lines. A line that begins where the path ends does not repeat that vertex.
-  private static func line(_ call: Call) throws -> Geometry? {
+  private static func line(_ call: SpatialArguments) throws -> Geometry? {
     let all = try call.geometries().filter { [.point, .multiPoint, .line].contains($0.kind) }
     if call.count == 2, all.count(where: { $0.kind != .multiPoint }) < 2 {
       throw SQLError.spatial("Input geometries must be points or lines")
@@ -126,7 +126,7 @@ extension Section {
     }
   }
 
-  private static func collection(_ call: Call) throws -> Geometry? {
+  private static func collection(_ call: SpatialArguments) throws -> Geometry? {
     let all = try call.geometries()
     guard all.allSatisfy({ $0.hasZ == all[0].hasZ && $0.hasM == all[0].hasM }) else {
       throw SQLError.spatial("Cannot ST_Collect geometries with differing dimensionality.")

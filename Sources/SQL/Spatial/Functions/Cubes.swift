@@ -115,7 +115,7 @@ extension Section {
   }
 }
 
-extension Call {
+extension SpatialArguments {
   fileprivate func elements(_ place: Int) throws -> [Datum] {
     let elements = try arguments.argument(place).array().elements
     guard !elements.contains(where: \.isNull) else {

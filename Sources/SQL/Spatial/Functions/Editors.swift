@@ -220,7 +220,7 @@ extension Shape {
   }
 
   /// With each segment in equal pieces.
-  func divided(_ call: Call, into count: (Vertex, Vertex) -> Double, at place: (Vertex, Vertex, Double) -> Vertex)
+  func divided(_ call: SpatialArguments, into count: (Vertex, Vertex) -> Double, at place: (Vertex, Vertex, Double) -> Vertex)
     throws -> Shape
   {
     let total = leaves.flatMap(\.paths).reduce(0) { $0 + $1.segments.map(count).reduce(0, +) }
@@ -240,7 +240,7 @@ extension Shape {
     }
   }
 
-  fileprivate func withoutRepeats(within tolerance: Double, _ call: Call) throws -> Shape {
+  fileprivate func withoutRepeats(within tolerance: Double, _ call: SpatialArguments) throws -> Shape {
     switch kind {
     case .point: return self
     case .line, .polygon: return mapPaths { $0.withoutRepeats(within: tolerance, toAtLeast: kind == .line ? 2 : 4) }
@@ -276,7 +276,7 @@ extension Path {
   }
 
   /// By the method of Douglas and Peucker.
-  fileprivate func simplified(by tolerance: Double, toAtLeast least: Int, _ call: Call) throws -> Path {
+  fileprivate func simplified(by tolerance: Double, toAtLeast least: Int, _ call: SpatialArguments) throws -> Path {
     guard count > least else { return self }
     var kept = [0, count - 1]
     var spans = [(first: 0, last: count - 1)]

@@ -135,7 +135,7 @@ extension Section {
   }
 }
 
-extension Call {
+extension SpatialArguments {
   /// With the SRID of the second argument. Nil for another kind than the one that is asked for.
   fileprivate func placed(_ given: Geometry, as kind: Shape.Kind?) throws -> Geometry? {
     var geometry = given

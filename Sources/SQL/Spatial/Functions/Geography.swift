@@ -64,7 +64,7 @@ extension Section {
   }
 
   /// Each arc is halved until its pieces are short enough.
-  private static func divided(_ call: Call) throws -> Geometry {
+  private static func divided(_ call: SpatialArguments) throws -> Geometry {
     let geometry = try call.geometry()
     let step = try call.number(1) / Extent.earthRadius
     guard step > 0 || geometry.shape.dimension == 0 else {
@@ -82,7 +82,7 @@ extension Section {
   }
 
   /// The mean of the points, of the segments' ends by their lengths, or of a fan of triangles by their areas.
-  private static func centroid(_ call: Call) throws -> Geometry {
+  private static func centroid(_ call: SpatialArguments) throws -> Geometry {
     let geometry = try call.geometry()
     if geometry.isEmpty { return geometry.flat(Shape(.collection)) }
     if geometry.kind == .point { return geometry }
@@ -102,7 +102,7 @@ extension Section {
   }
 }
 
-extension Call {
+extension SpatialArguments {
   /// That of the first argument's system, or its sphere where the flag at a place is false.
   func spheroid(unlessNot place: Int = .max) throws -> Spheroid {
     let spheroid = try Spheroid(srid: geometry().srid)

@@ -83,7 +83,7 @@ extension Section {
   }
 }
 
-extension Call {
+extension SpatialArguments {
   func approach() throws -> Approach? {
     let (a, b) = try pair()
     return try Plane.approach(a.shape, b.shape, checking: checkCancellation)

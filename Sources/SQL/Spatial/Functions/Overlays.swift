@@ -68,7 +68,7 @@ extension Section {
     }
   }
 
-  private static func union(_ call: Call) throws -> Geometry? {
+  private static func union(_ call: SpatialArguments) throws -> Geometry? {
     let all = try call.geometries()
     let filled = all.filter { !$0.isEmpty }
     guard all.count > 1, let first = filled.first else { return all.max { $0.kind.rawValue < $1.kind.rawValue } }
@@ -76,12 +76,12 @@ extension Section {
     return try call.derived(.unaryUnion, [-1], from: whole)
   }
 
-  private static func polygons(_ call: Call) throws -> Geometry? {
+  private static func polygons(_ call: SpatialArguments) throws -> Geometry? {
     let all = try call.geometries()
     return try all.first.map { try call.construct(.polygons, of: all, wantsZ: $0.hasZ).shape }
   }
 
-  private static func valid(_ call: Call) throws -> Geometry {
+  private static func valid(_ call: SpatialArguments) throws -> Geometry {
     let given = try call.geometry().withoutM
     let closed = given.shape.mapLeaves { leaf in
       let rings = leaf.paths.map { $0.filter { $0.x.isFinite && $0.y.isFinite } }.filter { !$0.isEmpty }.map { path in
@@ -96,7 +96,7 @@ extension Section {
   }
 
   /// A polygon around the smallest circle that holds a shape.
-  private static func circle(_ call: Call) throws -> Geometry {
+  private static func circle(_ call: SpatialArguments) throws -> Geometry {
     let given = try call.geometry()
     let count = 4 * (try call.integer(1))
     if given.isEmpty { return given.flat(Shape(.point)) }
@@ -114,7 +114,7 @@ extension Section {
   }
 }
 
-extension Call {
+extension SpatialArguments {
   /// - Parameter grid: the size of the cells that the result is rounded to; negative for none.
   func overlay(_ operation: Construction.Operation, _ pair: (Geometry, Geometry), grid: Double) throws -> Geometry {
     let (a, b) = pair

@@ -82,7 +82,7 @@ extension Section {
   }
 }
 
-extension Call {
+extension SpatialArguments {
   fileprivate func ask(
     _ a: Geometry, _ b: Geometry, _ predicate: (OpaquePointer?, OpaquePointer?, OpaquePointer?) -> CChar
   ) throws -> Bool {

@@ -27,7 +27,7 @@ extension FunctionLibrary {
 /// Defines functions with the ids of a range, one after the other. Stored expressions have these ids: a new function goes at the end
 /// of its section.
 struct Section {
-  typealias Body = @Sendable (Call) throws -> (any Answer)?
+  typealias Body = @Sendable (SpatialArguments) throws -> (any Answer)?
 
   fileprivate var ids: Range<UInt32>
   fileprivate var library: FunctionLibrary
@@ -61,7 +61,7 @@ struct Section {
   }
 
   /// - Parameter columns: as `name type, name type`, where the rows have several.
-  mutating func rows(_ declaration: String, columns: String = "", _ body: @escaping @Sendable (Call) throws -> [Row]) {
+  mutating func rows(_ declaration: String, columns: String = "", _ body: @escaping @Sendable (SpatialArguments) throws -> [Row]) {
     var signature = Self.signature(declaration)
     signature.returnsSet = true
     signature.outputs = columns.split(separator: ", ").map { $0.split(separator: " ") }.map {
@@ -69,7 +69,7 @@ struct Section {
     }
     add(
       signature,
-      .rows { (arguments, _, context) throws(SQLError) in try typed { FunctionRows(try body(Call(arguments, context))) }
+      .rows { (arguments, _, context) throws(SQLError) in try typed { FunctionRows(try body(SpatialArguments(arguments, context))) }
       })
   }
 
@@ -126,7 +126,7 @@ struct Section {
     add(
       signature,
       .general { (arguments, context) throws(SQLError) in
-        let call = Call(arguments, context)
+        let call = SpatialArguments(arguments, context)
         return try typed { try body(call)?.datum(as: result, in: call.workspace) ?? .null }
       })
   }

@@ -41,7 +41,7 @@ extension Section {
   }
 }
 
-extension Call {
+extension SpatialArguments {
   fileprivate func modifier() throws -> ShapeModifier? {
     try integer(0) < 0 ? nil : ShapeModifier(typmod: Int32(integer(0)))
   }
@@ -57,7 +57,7 @@ extension Call {
 }
 
 extension Geometry {
-  func transformed(to target: Int32, _ call: Call) throws -> Geometry {
+  func transformed(to target: Int32, _ call: SpatialArguments) throws -> Geometry {
     guard target != 0 else { throw SQLError.spatial("ST_Transform: 0 is an invalid target SRID") }
     guard srid != 0 else { throw SQLError.spatial("ST_Transform: Input geometry has unknown (0) SRID") }
     if srid == target { return self }

@@ -34,7 +34,7 @@ struct Spheroid {
 
   /// Reads `SPHEROID["WGS 84",6378137,298.257223563]`, also with round brackets.
   init(parsing text: String, in workspace: Workspace) throws {
-    var scanner = try Scanner(text, in: workspace)
+    var scanner = try ShapeScanner(text, in: workspace)
     guard scanner.take("SPHEROID"), scanner.take("[") || scanner.take("("), scanner.take("\""),
       let name = scanner.text(before: "\""),
       scanner.take(","), let major = scanner.number(), scanner.take(","), let inverse = scanner.number()

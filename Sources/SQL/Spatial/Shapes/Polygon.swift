@@ -44,7 +44,7 @@ extension FunctionLibrary {
     }
     for (routine, place) in [("poly_contain_pt", 0), ("pt_contained_poly", 1)] {
       general(Routine(name: routine)) { (arguments, context) throws(SQLError) in
-        let call = Call(arguments, context)
+        let call = SpatialArguments(arguments, context)
         return try Spatial.typed {
           try call.workspace.reserve(vertices: call.bytes(place).count / 16)
           return .bool(try Polygon(held: call.bytes(place)).contains(Point(held: call.bytes(1 - place))))

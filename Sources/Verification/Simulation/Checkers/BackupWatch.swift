@@ -51,7 +51,7 @@ final class BackupWatch: Sendable {
       let (branches, isFull) = (client.oneIn(4), client.oneIn(6))
       _ = await client.ask { core throws(SQLError) in try await self.backUp(at: core, isFull: isFull) }
       await client.think(maxNanoseconds: 1_000_000_000)
-      _ = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+      _ = await client.ask(timeoutNanoseconds: 20_000_000_000) { core throws(SQLError) in
         guard let sample = try await Self.sample(of: nil, at: core) else { return }
         self.state.withLock { $0.samples.append(sample) }
         guard branches else { return }

@@ -46,7 +46,7 @@ final class ChangeWatch: Sendable {
 
   private func run(_ client: SimulatedClient) async {
     while !state.withLock(\.isStopped) {
-      _ = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+      _ = await client.ask(timeoutNanoseconds: 20_000_000_000) { core throws(SQLError) in
         try await self.follow(at: core)
       }
       await client.think(maxNanoseconds: client.oneIn(8) ? 15_000_000_000 : 500_000_000)

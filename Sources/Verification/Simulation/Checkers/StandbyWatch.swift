@@ -207,7 +207,7 @@ extension StandbyWatch {
       func ask(_ request: [UInt8]) async throws(SQLError) -> [UInt8] {
         var failure = SQLError(.cannotConnectNow, "the source does not answer")
         for _ in 0..<10 where !shared.state.withLock({ $0.isCut && !$0.isOver }) && !Task.isCancelled {
-          let reply = await client.ask(patienceNanoseconds: 8_000_000_000) { core throws(SQLError) in
+          let reply = await client.ask(timeoutNanoseconds: 8_000_000_000) { core throws(SQLError) in
             try await shared.service(on: core).answer(request)
           }
           if case .answer(let answer) = reply { return answer }

@@ -1,7 +1,7 @@
 import Node
-import RedisWire
+import RedisServer
 import Runtime
-import SQL
+import Sessions
 import Synchronization
 import Values
 

@@ -1,7 +1,7 @@
 import Keys
 import Node
 import Runtime
-import SQL
+import Sessions
 import Synchronization
 import Values
 

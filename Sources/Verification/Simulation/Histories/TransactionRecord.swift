@@ -3,7 +3,7 @@ import Schema
 import Synchronization
 
 /// What one transaction did and what became of it, written down while it runs: by the node's side, which goes on when the
-/// client has lost patience, and by the client's, which alone knows what it was told.
+/// client has lost timeout, and by the client's, which alone knows what it was told.
 final class TransactionRecord: Sendable {
   private enum Progress {
     /// Nobody has asked for its commit.

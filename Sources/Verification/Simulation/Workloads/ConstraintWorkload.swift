@@ -1,8 +1,8 @@
 import CatalogChanges
 import Checkers
 import Node
-import SQL
 import Schema
+import Sessions
 import Synchronization
 import Values
 
@@ -36,7 +36,7 @@ package final class ConstraintWorkload: Workload {
     for _ in 0..<scriptsPerClient {
       await client.think(maxNanoseconds: client.oneIn(8) ? 1_500_000_000 : 20_000_000)
       let script = judge.script(for: client.number, &random)
-      let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { [judge] core throws(SQLError) in
+      let reply = await client.ask(timeoutNanoseconds: 20_000_000_000) { [judge] core throws(SQLError) in
         try await Self.run(script, at: core, before: judge)
       }
       state.withLock { state in

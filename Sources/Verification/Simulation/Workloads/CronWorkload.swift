@@ -3,9 +3,9 @@ import Cron
 import Node
 import RowExpiry
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Synchronization
 import Upkeep
 import Values
@@ -57,7 +57,7 @@ package final class CronWorkload: Workload {
   }
 
   private func run(_ sql: String, _ client: SimulatedClient) async -> [Row]? {
-    let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 20_000_000_000) { core throws(SQLError) in
       try await core.run(sql, timeout: "15s")
     }
     state.withLock { state in

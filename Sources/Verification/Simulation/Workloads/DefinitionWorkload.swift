@@ -65,7 +65,7 @@ package final class DefinitionWorkload: Workload {
   // MARK: Changes
 
   private func change(_ name: String, creates: Bool, tablets: Int, _ client: SimulatedClient) async {
-    let reply = await client.ask(patienceNanoseconds: 12_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 12_000_000_000) { core throws(SQLError) in
       let deadline = Deadline(nanoseconds: core.runtime.clock.monotonicNanoseconds() + 9_000_000_000)
       let change: CatalogChange =
         creates
@@ -91,7 +91,7 @@ package final class DefinitionWorkload: Workload {
   /// - Parameter column: what the new column has in every row; nil to drop it.
   private func alter(_ name: String, column: Int64?, _ client: SimulatedClient) async {
     let change = column.map { "ADD COLUMN c int8 DEFAULT \($0)" } ?? "DROP COLUMN c"
-    let reply = await client.ask(patienceNanoseconds: 12_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 12_000_000_000) { core throws(SQLError) in
       try await core.run("ALTER TABLE \(name) \(change)", timeout: "9s")
     }
     tell(name, reply) { known in
@@ -108,7 +108,7 @@ package final class DefinitionWorkload: Workload {
   }
 
   private func empty(_ name: String, _ client: SimulatedClient) async {
-    let reply = await client.ask(patienceNanoseconds: 12_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 12_000_000_000) { core throws(SQLError) in
       try await core.run("TRUNCATE \(name)", timeout: "9s")
     }
     tell(name, reply) { known in

@@ -1,7 +1,7 @@
 import Node
 import Runtime
-import SQL
 import Schema
+import Sessions
 import Synchronization
 import Values
 

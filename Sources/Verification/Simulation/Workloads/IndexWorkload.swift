@@ -59,7 +59,7 @@ package final class IndexWorkload: Workload {
   }
 
   private func run(_ sql: String, _ client: SimulatedClient) async -> SimulatedClient.Reply<Void> {
-    await client.ask(patienceNanoseconds: 30_000_000_000) { core throws(SQLError) in
+    await client.ask(timeoutNanoseconds: 30_000_000_000) { core throws(SQLError) in
       _ = try await core.run(sql, timeout: "25s")
     }
   }

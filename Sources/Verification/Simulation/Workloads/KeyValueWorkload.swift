@@ -1,7 +1,7 @@
 import CatalogChanges
 import Checkers
 import Node
-import RedisWire
+import RedisServer
 import Runtime
 import Schema
 import Synchronization

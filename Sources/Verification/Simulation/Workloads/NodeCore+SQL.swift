@@ -1,9 +1,9 @@
 import Node
 import Operations
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Synchronization
 import Traces
 import Values

@@ -116,7 +116,7 @@ package final class PurgeWorkload: Workload {
 
   @discardableResult
   private func run(_ sql: String, _ client: SimulatedClient) async -> SimulatedClient.Reply<[Row]> {
-    let reply = await client.ask(patienceNanoseconds: 30_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 30_000_000_000) { core throws(SQLError) in
       try await core.run(sql, timeout: "25s")
     }
     state.withLock { state in

@@ -108,7 +108,7 @@ package final class RangeWorkload: Workload {
   private func changeColumns(_ client: SimulatedClient) async {
     for step in 0..<operationsPerClient {
       await client.think(maxNanoseconds: 500_000_000)
-      _ = await client.ask(patienceNanoseconds: 12_000_000_000) { core throws(SQLError) in
+      _ = await client.ask(timeoutNanoseconds: 12_000_000_000) { core throws(SQLError) in
         try await core.run("ALTER TABLE ranges ADD COLUMN c\(step) int8", timeout: "9s")
       }
     }

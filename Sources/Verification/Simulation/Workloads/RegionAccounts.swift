@@ -75,7 +75,7 @@ final class RegionAccounts: Sendable {
       state.connectionCount += 1
       return state.connectionCount
     }
-    let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) -> [Row] in
+    let reply = await client.ask(timeoutNanoseconds: 20_000_000_000) { core throws(SQLError) -> [Row] in
       do throws(SQLError) { return try await core.run(sql, timeout: "15s", connection: connection) } catch {
         guard error.state == .featureNotSupported, sql.hasPrefix(Self.attach), Self.isParted(in: core.catalog.current)
         else { throw error }

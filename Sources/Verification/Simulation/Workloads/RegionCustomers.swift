@@ -84,7 +84,7 @@ final class RegionCustomers: Sendable {
       state.connectionCount += 1
       return state.connectionCount
     }
-    let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 20_000_000_000) { core throws(SQLError) in
       try await core.run(sql, timeout: "15s", connection: connection)
     }
     if case .answer(let rows) = reply { return rows.joined().compactMap(PairTable.integer) }

@@ -87,7 +87,7 @@ package final class RegionWorkload: Workload {
   /// - Returns: the integers of all rows; nil without an answer.
   @discardableResult
   private func run(_ sql: String, mayViolate: Bool = false, _ client: SimulatedClient) async -> [Int64]? {
-    let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 20_000_000_000) { core throws(SQLError) in
       try await core.run(sql, timeout: "15s")
     }
     switch reply {

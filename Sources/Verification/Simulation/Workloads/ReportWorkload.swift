@@ -1,8 +1,8 @@
 import CatalogChanges
 import Node
 import Runtime
-import SQL
 import Schema
+import Sessions
 import Synchronization
 import Values
 
@@ -92,7 +92,7 @@ package final class ReportWorkload: Workload {
   private func ask(
     _ sql: String, _ client: SimulatedClient, _ body: @escaping @Sendable (NodeCore) async throws(SQLError) -> [Row]
   ) async -> SimulatedClient.Reply<[Row]> {
-    let reply = await client.ask(patienceNanoseconds: 20_000_000_000, body)
+    let reply = await client.ask(timeoutNanoseconds: 20_000_000_000, body)
     if case .unknown = reply { state.withLock { $0.unknown += 1 } }
     if case .refused(let error) = reply,
       ["XX", "23", "42601", "42703", "42804", "42883"].contains(where: { error.state.code.hasPrefix($0) })

@@ -1,7 +1,7 @@
 import Node
 import Runtime
-import SQL
 import Schema
+import Sessions
 import Synchronization
 import Values
 
@@ -101,7 +101,7 @@ package final class SchemaWorkload: Workload {
   /// Statements of one session, up to the first that fails.
   private func run(_ script: [String], _ client: SimulatedClient) async -> SimulatedClient.Reply<Void> {
     let pause = client.drawPause()
-    return await client.ask(patienceNanoseconds: 40_000_000_000) { core throws(SQLError) in
+    return await client.ask(timeoutNanoseconds: 40_000_000_000) { core throws(SQLError) in
       let loop = core.runtime.loops[0]
       let session = try await core.openSession(timeout: "9s")
       do throws(SQLError) {

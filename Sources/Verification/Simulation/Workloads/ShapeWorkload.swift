@@ -55,7 +55,7 @@ package final class ShapeWorkload: Workload {
 
   private func run(_ sql: String, _ client: SimulatedClient, seconds: UInt64 = 9) async -> SimulatedClient.Reply<[Row]>
   {
-    let reply = await client.ask(patienceNanoseconds: (seconds + 3) * 1_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: (seconds + 3) * 1_000_000_000) { core throws(SQLError) in
       try await core.run(sql, timeout: "\(seconds)s")
     }
     state.withLock { state in

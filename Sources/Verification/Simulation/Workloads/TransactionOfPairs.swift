@@ -1,6 +1,6 @@
 import Node
-import SQL
 import Schema
+import Sessions
 import Values
 
 /// The statements of a session's transaction on a table of pairs.

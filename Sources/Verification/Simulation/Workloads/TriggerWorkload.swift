@@ -85,7 +85,7 @@ package final class TriggerWorkload: Workload {
 
   /// Notes an error that no fault explains: the workload would check nothing if its statements were wrong.
   private func run(_ sql: String, _ client: SimulatedClient) async -> SimulatedClient.Reply<[Row]> {
-    let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 20_000_000_000) { core throws(SQLError) in
       try await core.run(sql, timeout: "15s")
     }
     if case .refused(let error) = reply,

@@ -47,7 +47,7 @@ package final class VectorWorkload: Workload {
 
   /// Notes an error that no fault explains.
   private func run(_ sql: String, _ client: SimulatedClient) async -> SimulatedClient.Reply<[Row]> {
-    let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 20_000_000_000) { core throws(SQLError) in
       try await core.run(sql, timeout: "15s")
     }
     state.withLock { state in

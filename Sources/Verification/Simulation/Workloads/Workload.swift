@@ -4,9 +4,9 @@ import Keys
 import Node
 import Operations
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Synchronization
 import Values
 

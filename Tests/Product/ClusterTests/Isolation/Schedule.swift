@@ -13,7 +13,7 @@ final class Schedule {
   private var waiting: [ScriptedSession] = []
 
   /// How long an answer may take that is expected, and how long until a session is seen to wait.
-  private static let patienceSeconds = 25.0
+  private static let timeoutSeconds = 25.0
   /// How long a session may wait for a lock where an answer is expected: a deadlock or a `lock_timeout` ends sooner.
   private static let unexpectedLockSeconds = 4.0
   /// How long others are watched that may go on, where nobody knows whether they will.
@@ -72,7 +72,7 @@ final class Schedule {
     // Each running change of a table shows `SchemaChange`. It may take seconds without a cause in this schedule: the catalog makes one
     // change at a time, for all databases.
     let event = watchSeconds == nil ? "false" : "wait_event = 'SchemaChange'"
-    let deadline = ContinuousClock.now + .seconds(Self.patienceSeconds)
+    let deadline = ContinuousClock.now + .seconds(Self.timeoutSeconds)
     repeat {
       if let answer = session.answer(within: 0.02) { return answer }
       guard let process = session.processID else { continue }

@@ -1,7 +1,7 @@
 import Runtime
-import SQL
 import Schema
 import SessionState
+import Sessions
 import Synchronization
 import Values
 

@@ -38,7 +38,7 @@ extension TabletLeader {
     }
     let time = now
     // Where a read waits for the outcome, it is asked for at once.
-    let patience = readWaiters.isEmpty ? environment.settings.recoveryNanoseconds : 0
+    let timeout = readWaiters.isEmpty ? environment.settings.recoveryNanoseconds : 0
     unresolvedSince = unresolvedSince.filter {
       tablet.ledger.staged[$0.key] != nil || tablet.ledger.decisions[$0.key] != nil
     }
@@ -46,7 +46,7 @@ extension TabletLeader {
     for (id, staged) in tablet.ledger.staged.sorted(by: { $0.key < $1.key }) {
       // Reads may wait for it in other tablets, and its client may have the answer.
       let isUrgent = staged.boundTime != nil && transactions[id]?.epoch == 0
-      guard isLate(id, by: isUrgent ? 0 : patience, at: time), resolving[id] == nil else { continue }
+      guard isLate(id, by: isUrgent ? 0 : timeout, at: time), resolving[id] == nil else { continue }
       if let decision = tablet.ledger.decisions[id] {
         resolve(id, decision.commitTime, token: nil)
       } else if staged.prepareTime == nil {

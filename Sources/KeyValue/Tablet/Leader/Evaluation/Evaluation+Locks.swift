@@ -25,33 +25,33 @@ extension Evaluation {
   }
 
   /// Whether the statement could have these locks now. It takes none.
-  func areFree(_ wish: LockTable.Wish) -> Bool {
-    guard leader.locks.admits(wish, for: owner) else { return false }
+  func areFree(_ wanted: LockRequest) -> Bool {
+    guard leader.locks.admits(wanted, for: owner) else { return false }
     if leader.tablet.ledger.staged.isEmpty { return true }
-    guard let adopted = try? leader.adoptLocksOfIntents(on: wish.keys, for: owner) else { return false }
+    guard let adopted = try? leader.adoptLocksOfIntents(on: wanted.keys, for: owner) else { return false }
     leader.giveUp(adopted)
-    return adopted.isEmpty && !leader.tablet.hasCommittedIntents(among: wish.keys)
+    return adopted.isEmpty && !leader.tablet.hasCommittedIntents(among: wanted.keys)
   }
 
   /// Takes locks that `areFree`.
   /// - Parameter mayBeRange: whether many keys may share one lock.
-  func take(free wish: LockTable.Wish, mayBeRange: Bool) {
-    assert(leader.locks.isFree(wish, for: owner), "a lock was taken during an evaluation")
-    if mayBeRange, takeAsRange(wish) { return }
-    leader.locks.take(free: wish, owner: owner, statement: undoingStatement)
+  func take(free wanted: LockRequest, mayBeRange: Bool) {
+    assert(leader.locks.isFree(wanted, for: owner), "a lock was taken during an evaluation")
+    if mayBeRange, takeAsRange(wanted) { return }
+    leader.locks.take(free: wanted, owner: owner, statement: undoingStatement)
   }
 
   /// Takes the locks that are free, and joins the queue of the first other one.
   /// - Returns: whether it has all. Otherwise the lock table grants the request later.
-  func take(_ wish: LockTable.Wish, orQueue request: LockTable.RequestNumber, mayBeRange: Bool) -> Bool {
-    if mayBeRange, takeAsRange(wish) { return true }
+  func take(_ wanted: LockRequest, orQueue request: LockTable.RequestNumber, mayBeRange: Bool) -> Bool {
+    if mayBeRange, takeAsRange(wanted) { return true }
     return leader.locks.acquire(
-      wish, request: request, owner: owner, holdsWhileWaiting: transaction != nil, statement: undoingStatement)
+      wanted, request: request, owner: owner, holdsWhileWaiting: transaction != nil, statement: undoingStatement)
   }
 
-  private func takeAsRange(_ wish: LockTable.Wish) -> Bool {
-    guard wish.keys.count >= leader.environment.settings.rangeLockKeysMin,
-      leader.locks.acquireRange(wish, owner: owner, statement: undoingStatement)
+  private func takeAsRange(_ wanted: LockRequest) -> Bool {
+    guard wanted.keys.count >= leader.environment.settings.rangeLockKeysMin,
+      leader.locks.acquireRange(wanted, owner: owner, statement: undoingStatement)
     else { return false }
     leader.probe("many rows have one lock")
     return true

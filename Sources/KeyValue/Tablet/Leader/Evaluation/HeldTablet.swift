@@ -190,7 +190,7 @@ package struct HeldTablet {
     guard keys.count <= leader.environment.settings.slicedKeysMax else { throw .needsRequest }
     try evaluation.admit(keys, isRead: isRead)
     guard leader.unapplied.lastIndex(of: keys) == 0 || !Rule.briefWritesSeeHotRows.holds,
-      evaluation.areFree(LockTable.Wish(keys: keys, strength: strength))
+      evaluation.areFree(LockRequest(keys: keys, strength: strength))
     else { throw .lock }
   }
 
@@ -209,7 +209,7 @@ package struct HeldTablet {
     leader.tablet.ticksUnused = 0
     leader.keysOfLastCall = keys
     transaction.noteCall(context.statement, at: leader.now)
-    own.take(free: LockTable.Wish(keys: keys, strength: strength), mayBeRange: documents.count == keys.count)
+    own.take(free: LockRequest(keys: keys, strength: strength), mayBeRange: documents.count == keys.count)
     transaction.note(locked: keys, written: documents)
     if !documents.isEmpty {
       let table = target.codec.table

@@ -17,7 +17,7 @@ final class ProgramRun: LocalTransaction {
   private var byteCount = 0
   /// Where each key is in `writes`. Made when the program first looks at a key among many.
   private var places: [[UInt8]: Int]?
-  private var wishes: [LockTable.Wish] = []
+  private var lockRequests: [LockRequest] = []
   /// The keys that it locks for their own sake.
   private var locked: [[UInt8]] = []
   private var written: [RowCodec] = []
@@ -53,7 +53,7 @@ final class ProgramRun: LocalTransaction {
       context?.isolation == .serializable
       ? keys : locking.policy == .waitOnly ? [] : zip(keys, rows).compactMap { $1 == nil ? nil : $0 }
     if !held.isEmpty {
-      wishes.append(LockTable.Wish(keys: held, strength: locking.policy == .waitOnly ? .keyShare : locking.strength))
+      lockRequests.append(LockRequest(keys: held, strength: locking.policy == .waitOnly ? .keyShare : locking.strength))
       locked += held
     }
     return rows
@@ -102,7 +102,7 @@ final class ProgramRun: LocalTransaction {
         keys = documents.map(\.documentKey)
       }
     }
-    wishes.append(LockTable.Wish(keys: keys, strength: mutation.lockStrength))
+    lockRequests.append(LockRequest(keys: keys, strength: mutation.lockStrength))
     if mutation.table == operation.request.table?.id { try require(operation.documents.isEmpty) }
     let mayRepeat = written.contains { $0.table.id == mutation.table }
     if !mayRepeat, !documents.isEmpty { written.append(target.codec) }
@@ -113,10 +113,10 @@ final class ProgramRun: LocalTransaction {
 
   /// Takes the locks, which are free, and adds the writes to those of the request.
   func keep() {
-    for wish in wishes { evaluation.take(free: wish, mayBeRange: false) }
+    for wanted in lockRequests { evaluation.take(free: wanted, mayBeRange: false) }
     if operation.onlyHolds {
       // What is left are the keys that only the step has locked.
-      operation.evaluatedKeys.removeAll(where: Set(wishes.flatMap(\.keys)).contains)
+      operation.evaluatedKeys.removeAll(where: Set(lockRequests.flatMap(\.keys)).contains)
     }
     operation.lockedByProgram = locked
     guard let transaction = operation.transaction else { return operation.documents += writes }
@@ -175,9 +175,9 @@ final class ProgramRun: LocalTransaction {
   /// The request must be able to have these locks at once. Its answer then waits for the commits of their last holders.
   private func claim(_ keys: [[UInt8]], _ strength: RowLockStrength, isRead: Bool) throws(SQLError) {
     try declining { () throws(Obstacle) in try evaluation.admit(keys, isRead: isRead) }
-    let wish = LockTable.Wish(keys: keys, strength: strength)
-    while !evaluation.areFree(wish) {
-      let holders = leader.locks.holders(against: wish, for: operation.owner)?.owners ?? []
+    let wanted = LockRequest(keys: keys, strength: strength)
+    while !evaluation.areFree(wanted) {
+      let holders = leader.locks.holders(against: wanted, for: operation.owner)?.owners ?? []
       // Only locks for which no operation waits: that one would run in the middle of this program.
       try require(leader.handOn(from: holders.filter { !leader.locks.isAwaited($0) }))
     }

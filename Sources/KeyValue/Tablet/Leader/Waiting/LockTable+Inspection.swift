@@ -9,7 +9,7 @@ extension LockTable {
   package func awaitedKeys(of owner: Owner) -> [[UInt8]] {
     var keys: Set<[UInt8]> = []
     for request in waiting.values.joined().compactMap({ requests[$0] }) {
-      let key = request.wish.keys[request.taken]
+      let key = request.wanted.keys[request.taken]
       if strength(of: owner, on: key) != nil { keys.insert(key) }
     }
     return keys.sorted(by: KeyRange.isLess)
@@ -19,10 +19,10 @@ extension LockTable {
   /// holders. Further ones stand in the way of those, so that chains of waiting have one edge for each. Waiting requests
   /// that hold nothing are looked through: the leader reports only the waits of transactions.
   package func blockers(of number: RequestNumber) -> (key: [UInt8], owners: [Owner])? {
-    guard let request = requests[number], request.taken < request.wish.keys.count else { return nil }
-    let key = request.wish.keys[request.taken]
+    guard let request = requests[number], request.taken < request.wanted.keys.count else { return nil }
+    let key = request.wanted.keys[request.taken]
     guard let lock = locks[HashedKey(key)] else { return nil }
-    var strengths = [request.wish.strength]
+    var strengths = [request.wanted.strength]
     let place = lock.waiters.firstIndex { $0.request == number } ?? lock.waiters.startIndex
     for waiter in lock.waiters[..<place].reversed() where waiter.owner != request.owner {
       if requests[waiter.request]?.holdsWhileWaiting == true { return (key, [waiter.owner]) }
@@ -37,10 +37,10 @@ extension LockTable {
   /// The holders that have to release the key before a waiting request gets it: they conflict with the request, or with one
   /// that is served before it.
   package func holders(blocking number: RequestNumber) -> [Owner] {
-    guard let request = requests[number], request.taken < request.wish.keys.count,
-      let lock = locks[HashedKey(request.wish.keys[request.taken])]
+    guard let request = requests[number], request.taken < request.wanted.keys.count,
+      let lock = locks[HashedKey(request.wanted.keys[request.taken])]
     else { return [] }
-    var strength = request.wish.strength
+    var strength = request.wanted.strength
     for waiter in lock.waiters {
       if waiter.request == number { break }
       strength = max(strength, waiter.strength)
@@ -48,11 +48,11 @@ extension LockTable {
     return lock.holders.filter { $0.owner != request.owner && $0.strength.conflicts(with: strength) }.map(\.owner)
   }
 
-  /// Conflicting holders of the first wished key that is not free, for an error that names them.
-  package func holders(against wish: Wish, for owner: Owner) -> (key: [UInt8], owners: [Owner])? {
-    let taken = wish.keys.first { !isFree($0, wish.strength, for: owner, passesWaiters: wish.passesWaiters) }
+  /// Conflicting holders of the first wanted key that is not free, for an error that names them.
+  package func holders(against wanted: LockRequest, for owner: Owner) -> (key: [UInt8], owners: [Owner])? {
+    let taken = wanted.keys.first { !isFree($0, wanted.strength, for: owner, passesWaiters: wanted.passesWaiters) }
     guard let key = taken, let lock = locks[HashedKey(key)] else { return nil }
-    let owners = holders(of: key, against: wish.strength, besides: owner)
+    let owners = holders(of: key, against: wanted.strength, besides: owner)
     return (key, owners.isEmpty ? lock.waiters.map(\.owner) : owners)
   }
 
@@ -132,15 +132,15 @@ extension LockTable {
     }
     let ranged = ranges.flatMap(\.keys)
     precondition(zip(ranged, ranged.dropFirst()).allSatisfy(KeyRange.isLess), "range locks overlap")
-    precondition(ranged.allSatisfy { locks[HashedKey($0)] == nil && wished[$0] == nil }, "a range lock shares a key")
+    precondition(ranged.allSatisfy { locks[HashedKey($0)] == nil && awaited[$0] == nil }, "a range lock shares a key")
     precondition(
       rangeKeyCounts == Dictionary(ranges.map { ($0.owner, $0.keys.count) }, uniquingKeysWith: +),
       "range locks are miscounted")
     var wanted: [[UInt8]: Int] = [:]
-    for request in requests.values { for key in request.wish.keys { wanted[key, default: 0] += 1 } }
-    precondition(wanted == wished, "what is wished is not what requests wish")
+    for request in requests.values { for key in request.wanted.keys { wanted[key, default: 0] += 1 } }
+    precondition(wanted == awaited, "what is wished is not what requests wish")
     for (number, request) in requests {
-      let key = request.wish.keys[request.taken]
+      let key = request.wanted.keys[request.taken]
       precondition(
         locks[HashedKey(key)]?.waiters.count { $0.request == number } == 1,
         "request \(number) does not wait where it should")

@@ -5,7 +5,7 @@ import Schema
 /// One lock for the keys of a batch that no other request is near, as in a load or a large `DELETE`. It spares each key its entries
 /// in the tables of single locks.
 ///
-/// Invariants: the spans of range locks do not overlap; no key of one is in `locks` or in `wished`.
+/// Invariants: the spans of range locks do not overlap; no key of one is in `locks` or in `awaited`.
 extension LockTable {
   struct RangeLock: Sendable {
     var owner: Owner
@@ -19,24 +19,24 @@ extension LockTable {
   /// Adding or removing one moves the others.
   private static let rangesMax = 1_024
 
-  /// Takes one lock for all keys, if none of them is held or wished for. `dissolveRanges` was called for the wish.
+  /// Takes one lock for all keys, if none of them is held or awaited. `dissolveRanges` was called for the request.
   /// - Returns: whether the owner has the lock. If not, nothing has changed.
-  package mutating func acquireRange(_ wish: Wish, owner: Owner, statement: UInt32?) -> Bool {
-    let keys = wish.keys
+  package mutating func acquireRange(_ wanted: LockRequest, owner: Owner, statement: UInt32?) -> Bool {
+    let keys = wanted.keys
     guard !keys.isEmpty, ranges.count < Self.rangesMax,
       (1..<keys.count).allSatisfy({ KeyRange.isLess(keys[$0 - 1], keys[$0]) }),
-      locks.isEmpty || keys.allSatisfy({ locks.index(forKey: HashedKey($0)) == nil && wished[$0] == nil })
+      locks.isEmpty || keys.allSatisfy({ locks.index(forKey: HashedKey($0)) == nil && awaited[$0] == nil })
     else { return false }
     let place = placeOfRange(endingAtOrAfter: keys[0])
     precondition(!hasRange(at: place, beginningBy: keys[keys.count - 1]), "a wish meets a range lock")
-    ranges.insert(RangeLock(owner: owner, keys: keys[...], strength: wish.strength, statement: statement), at: place)
+    ranges.insert(RangeLock(owner: owner, keys: keys[...], strength: wanted.strength, statement: statement), at: place)
     countRangeKeys(keys.count, of: owner)
     return true
   }
 
-  /// Turns the range locks that a wish meets into locks of their keys. It comes before every other question about the wish.
-  package mutating func dissolveRanges(meeting wish: Wish) {
-    guard !ranges.isEmpty, let (first, last) = wish.keys.extremes else { return }
+  /// Turns the range locks that a request meets into locks of their keys. It comes before every other question about the request.
+  package mutating func dissolveRanges(meeting wanted: LockRequest) {
+    guard !ranges.isEmpty, let (first, last) = wanted.keys.extremes else { return }
     let place = placeOfRange(endingAtOrAfter: first)
     while hasRange(at: place, beginningBy: last) { dissolveRange(at: place) }
   }

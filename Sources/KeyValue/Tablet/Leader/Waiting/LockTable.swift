@@ -23,18 +23,6 @@ package struct LockTable: Sendable {
   package typealias Owner = UInt64
   package typealias RequestNumber = UInt64
 
-  /// Keys, sorted, each once, and how strongly each is wanted.
-  package struct Wish: Sendable {
-    package var keys: [[UInt8]]
-    package var strength: RowLockStrength
-    /// Whether it goes ahead of the waiting requests, as that of a holder does.
-    package var passesWaiters = false
-    package init(keys: [[UInt8]], strength: RowLockStrength) {
-      self.keys = keys
-      self.strength = strength
-    }
-  }
-
   struct Holder: Sendable {
     var owner: Owner
     var strength: RowLockStrength
@@ -64,14 +52,14 @@ package struct LockTable: Sendable {
 
   struct Request: Sendable {
     var owner: Owner
-    var wish: Wish
+    var wanted: LockRequest
     /// Nil where its locks stay until the owner lets go of all.
     var statement: UInt32?
     /// How many keys it has; the next one is what it waits for.
     var taken = 0
     /// Whether it lets go of everything before it waits (`acquire`).
     var holdsWhileWaiting: Bool
-    /// Whether its keys are in `wished`.
+    /// Whether its keys are in `awaited`.
     var isWaiting = false
   }
 
@@ -83,7 +71,7 @@ package struct LockTable: Sendable {
   var taken: SmallDictionary<Owner, [Taken]> = [:]
   var waiting: [Owner: [RequestNumber]] = [:]
   /// The keys of all requests that wait, and how many want each.
-  var wished: [[UInt8]: Int] = [:]
+  var awaited: [[UInt8]: Int] = [:]
   /// Many keys under one lock each, in key order (`acquireRange`).
   var ranges: [RangeLock] = []
   /// By owner: how many keys its range locks have.
@@ -105,7 +93,7 @@ package struct LockTable: Sendable {
 
   /// The keys in a range that are held, or that a waiting request will ask for.
   package func keys(in range: KeyRange) -> [[UInt8]] {
-    locks.keys.lazy.map(\.bytes).filter(range.contains) + wished.keys.filter(range.contains)
+    locks.keys.lazy.map(\.bytes).filter(range.contains) + awaited.keys.filter(range.contains)
       + ranges.flatMap { $0.keys.filter(range.contains) }
   }
 
@@ -117,45 +105,45 @@ package struct LockTable: Sendable {
   ///     anew when it is its turn. Such an owner is never part of a deadlock.
   ///   - statement: the owner may go back to before it (`release(_:takenAfter:)`).
   package mutating func acquire(
-    _ wish: Wish, request: RequestNumber, owner: Owner, holdsWhileWaiting: Bool, statement: UInt32? = nil
+    _ wanted: LockRequest, request: RequestNumber, owner: Owner, holdsWhileWaiting: Bool, statement: UInt32? = nil
   ) -> Bool {
     precondition(requests[request] == nil, "lock request \(request) came twice")
-    if wish.keys.count == 1, isFree(wish, for: owner) {
-      take(free: wish, owner: owner, statement: statement)
+    if wanted.keys.count == 1, isFree(wanted, for: owner) {
+      take(free: wanted, owner: owner, statement: statement)
       return true
     }
     requests[request] = Request(
-      owner: owner, wish: wish, statement: statement, holdsWhileWaiting: holdsWhileWaiting)
+      owner: owner, wanted: wanted, statement: statement, holdsWhileWaiting: holdsWhileWaiting)
     var granted: [RequestNumber] = []
     let isDone = advance(request, granted: &granted)
     if !isDone {
       requests[request]?.isWaiting = true
-      for key in wish.keys { wished[key, default: 0] += 1 }
+      for key in wanted.keys { awaited[key, default: 0] += 1 }
     }
     // What it gave back before it waits was free a moment ago, so nobody waits for it.
     precondition(granted.isEmpty, "lock request \(request) let others run while it asked")
     return isDone
   }
 
-  /// The keys among the wished ones that the owner holds, or could have at once: what `SKIP LOCKED` leaves over.
-  package func free(_ wish: Wish, for owner: Owner) -> [[UInt8]] {
-    wish.keys.filter { isFree($0, wish.strength, for: owner) }
+  /// The keys among the wanted ones that the owner holds, or could have at once: what `SKIP LOCKED` leaves over.
+  package func free(_ wanted: LockRequest, for owner: Owner) -> [[UInt8]] {
+    wanted.keys.filter { isFree($0, wanted.strength, for: owner) }
   }
 
   /// Whether the owner could have all of the keys at once.
-  package func isFree(_ wish: Wish, for owner: Owner) -> Bool {
-    wish.keys.allSatisfy { isFree($0, wish.strength, for: owner, passesWaiters: wish.passesWaiters) }
+  package func isFree(_ wanted: LockRequest, for owner: Owner) -> Bool {
+    wanted.keys.allSatisfy { isFree($0, wanted.strength, for: owner, passesWaiters: wanted.passesWaiters) }
   }
 
-  /// The same where the wish may meet range locks.
-  package mutating func admits(_ wish: Wish, for owner: Owner) -> Bool {
-    dissolveRanges(meeting: wish)
-    return isFree(wish, for: owner)
+  /// The same where the request may meet range locks.
+  package mutating func admits(_ wanted: LockRequest, for owner: Owner) -> Bool {
+    dissolveRanges(meeting: wanted)
+    return isFree(wanted, for: owner)
   }
 
   /// Takes keys for which `isFree` holds.
-  package mutating func take(free wish: Wish, owner: Owner, statement: UInt32?) {
-    for key in wish.keys { take(key, wish.strength, owner, statement) }
+  package mutating func take(free wanted: LockRequest, owner: Owner, statement: UInt32?) {
+    for key in wanted.keys { take(key, wanted.strength, owner, statement) }
   }
 
   func isFree(_ key: [UInt8], _ strength: RowLockStrength, for owner: Owner, passesWaiters: Bool = false) -> Bool {
@@ -170,16 +158,16 @@ package struct LockTable: Sendable {
   /// Takes key after key until one is not free. Returns whether the request has all of them.
   private mutating func advance(_ number: RequestNumber, granted: inout [RequestNumber]) -> Bool {
     guard var request = requests[number] else { return false }
-    while request.taken < request.wish.keys.count {
+    while request.taken < request.wanted.keys.count {
       request.taken += takeUnheld(
-        request.wish.keys[request.taken...], request.wish.strength, request.owner, request.statement)
-      if request.taken == request.wish.keys.count { break }
-      let key = request.wish.keys[request.taken]
-      if !isFree(key, request.wish.strength, for: request.owner, passesWaiters: request.wish.passesWaiters) {
+        request.wanted.keys[request.taken...], request.wanted.strength, request.owner, request.statement)
+      if request.taken == request.wanted.keys.count { break }
+      let key = request.wanted.keys[request.taken]
+      if !isFree(key, request.wanted.strength, for: request.owner, passesWaiters: request.wanted.passesWaiters) {
         if !request.holdsWhileWaiting, request.taken > 0 {
           request.taken = 0
           // Waits for this key first when its turn comes.
-          if let index = request.wish.keys.firstIndex(of: key) { request.wish.keys.swapAt(0, index) }
+          if let index = request.wanted.keys.firstIndex(of: key) { request.wanted.keys.swapAt(0, index) }
           requests[number] = request
           letGo(of: request.owner, granted: &granted)
         } else {
@@ -188,7 +176,7 @@ package struct LockTable: Sendable {
         enqueue(number, request, on: key)
         return false
       }
-      take(key, request.wish.strength, request.owner, request.statement)
+      take(key, request.wanted.strength, request.owner, request.statement)
       request.taken += 1
     }
     forget(number, request)
@@ -219,9 +207,9 @@ package struct LockTable: Sendable {
   private mutating func forget(_ number: RequestNumber, _ request: Request) {
     requests[number] = nil
     guard request.isWaiting else { return }
-    for key in request.wish.keys {
-      let count = wished[key] ?? 0
-      wished[key] = count > 1 ? count - 1 : nil
+    for key in request.wanted.keys {
+      let count = awaited[key] ?? 0
+      awaited[key] = count > 1 ? count - 1 : nil
     }
   }
 
@@ -236,9 +224,9 @@ package struct LockTable: Sendable {
 
   private mutating func enqueue(_ number: RequestNumber, _ request: Request, on key: [UInt8]) {
     var lock = locks.removeValue(forKey: HashedKey(key)) ?? Lock()
-    let waiter = Waiter(request: number, owner: request.owner, strength: request.wish.strength)
+    let waiter = Waiter(request: number, owner: request.owner, strength: request.wanted.strength)
     waiting[request.owner, default: []].append(number)
-    if request.wish.passesWaiters || lock.holders.contains(where: { $0.owner == request.owner }) {
+    if request.wanted.passesWaiters || lock.holders.contains(where: { $0.owner == request.owner }) {
       lock.waiters.prepend(waiter)
     } else {
       lock.waiters.append(waiter)
@@ -283,7 +271,7 @@ package struct LockTable: Sendable {
   private mutating func withdraw(_ number: RequestNumber, _ request: Request, granted: inout [RequestNumber]) {
     forget(number, request)
     doneWaiting(number, of: request.owner)
-    let key = request.wish.keys[request.taken]
+    let key = request.wanted.keys[request.taken]
     guard var lock = locks.removeValue(forKey: HashedKey(key)) else { return }
     lock.waiters.removeAll { $0.request == number }
     put(lock, at: key)
@@ -362,7 +350,7 @@ package struct LockTable: Sendable {
         if findInRanges(key, of: owner) == nil { continue } else { return count }
       }
       guard case let lock = locks.values[place], lock.holders.count == 1,
-        lock.holders[0].owner == owner, lock.holders[0].strength <= strength, lock.waiters.isEmpty, wished[key] == nil
+        lock.holders[0].owner == owner, lock.holders[0].strength <= strength, lock.waiters.isEmpty, awaited[key] == nil
       else { continue }
       locks.remove(at: place)
       own.remove(hashed)
@@ -388,5 +376,17 @@ package struct LockTable: Sendable {
     }
     if held[owner]?.isEmpty == true { held[owner] = nil }
     return granted.sorted()
+  }
+}
+
+/// Keys, sorted, each once, and how strongly each is wanted.
+package struct LockRequest: Sendable {
+  package var keys: [[UInt8]]
+  package var strength: RowLockStrength
+  /// Whether it goes ahead of the waiting requests, as that of a holder does.
+  package var passesWaiters = false
+  package init(keys: [[UInt8]], strength: RowLockStrength) {
+    self.keys = keys
+    self.strength = strength
   }
 }

@@ -25,14 +25,14 @@ extension TabletLeader {
   }
 
   /// For NOWAIT and SKIP LOCKED: releases blocking locks early, also of transactions whose resolution was postponed.
-  func handOn(wishedBy wish: LockTable.Wish, for owner: LockTable.Owner) {
-    guard let held = locks.holders(against: wish, for: owner) else { return }
+  func handOn(wantedBy wanted: LockRequest, for owner: LockTable.Owner) {
+    guard let held = locks.holders(against: wanted, for: owner) else { return }
     let holders = Set(held.owners.compactMap { transactionOwners[$0] })
     if postponed.contains(where: { holders.contains($0.transaction) }) {
       proposePostponed()
       proposeQueued()
     }
-    while let held = locks.holders(against: wish, for: owner), handOn(from: held.owners) {}
+    while let held = locks.holders(against: wanted, for: owner), handOn(from: held.owners) {}
   }
 
   /// Whether one of the owners had something to hand on.

@@ -12,67 +12,67 @@ extension TabletLeader {
   /// Locks the rows that the operation looks at; then it is evaluated.
   func lock(_ operation: WriteOperation, found: FoundRows?) {
     if let whole = operation.request.whole, !admits(whole) { return decline(operation) }
-    var wish: LockTable.Wish
-    switch wishedLocks(of: operation, found: found?.keys) {
+    var wanted: LockRequest
+    switch wantedLocks(of: operation, found: found?.keys) {
     case .failure(let refused): return complete(operation, refused.answer)
-    case .success(let found): wish = found
+    case .success(let found): wanted = found
     }
     guard let evaluation = Evaluation(of: operation, at: self) else { return complete(operation, .notReady) }
     do {
       // Also where its search began before a split: all copies of a request get the same answer.
-      try evaluation.admit(wish.keys, foundIn: operation.request.searchedSelection, isRead: operation.isLockingRead)
+      try evaluation.admit(wanted.keys, foundIn: operation.request.searchedSelection, isRead: operation.isLockingRead)
     } catch { return complete(operation, answer(to: error)) }
-    if operation.request.whole != nil, !fitsOneTurn(operation, rowCount: wish.keys.count) { return decline(operation) }
+    if operation.request.whole != nil, !fitsOneTurn(operation, rowCount: wanted.keys.count) { return decline(operation) }
     operation.rest = found?.rest
     operation.foundAt = found?.time ?? operation.request.transaction?.readTime
-    locks.dissolveRanges(meeting: wish)
+    locks.dissolveRanges(meeting: wanted)
     let adopted: [AdoptedLock]
-    do { adopted = try adoptLocksOfIntents(on: wish.keys, for: operation.owner) } catch {
+    do { adopted = try adoptLocksOfIntents(on: wanted.keys, for: operation.owner) } catch {
       return complete(operation, tablet.answer(for: .storage(error)))
     }
     defer { giveUp(adopted) }
-    if let refusal = refusal(ofInsert: operation, before: wish) { return completeInOrder(operation, refusal) }
+    if let refusal = refusal(ofInsert: operation, before: wanted) { return completeInOrder(operation, refusal) }
     var policy = operation.request.payload.proxyLocks?.locking.policy ?? .wait
     if case .lock(let read, let locking) = operation.request.payload {
       policy = locking.policy
       // Only a session that holds an advisory lock asks for it in these strengths, so the waiting requests wait for that session.
-      wish.passesWaiters =
+      wanted.passesWaiters =
         locking.keptKey != nil && (locking.strength == .keyShare || locking.strength == .noKeyUpdate && policy.waits)
       // Such a lock does not wait for the writer of a row, and the evaluation reads no intents.
-      if locking.strength == .keyShare, tablet.hasCommittedIntents(among: wish.keys) {
+      if locking.strength == .keyShare, tablet.hasCommittedIntents(among: wanted.keys) {
         probe("a lock on a key waits until a committed row is resolved")
         return complete(operation, .notReady)
       }
       if !locking.order.isEmpty {
-        guard let keys = firstFreeRows(of: wish.keys, read, locking, for: operation) else {
+        guard let keys = firstFreeRows(of: wanted.keys, read, locking, for: operation) else {
           return complete(operation, .notReady)
         }
-        wish.keys = keys
+        wanted.keys = keys
       }
     }
     if !policy.waits {
-      handOn(wishedBy: wish, for: operation.owner)
-      if mustAwaitDecision(wish, for: operation.owner) { return complete(operation, .notReady) }
+      handOn(wantedBy: wanted, for: operation.owner)
+      if mustAwaitDecision(wanted, for: operation.owner) { return complete(operation, .notReady) }
     }
     switch policy {
     case .wait, .waitOnly:
-      if mustAwaitSnapshot(of: operation, wish) { return complete(operation, .notReady) }
-      if operation.hasFoundKeys || meansRows(operation) { leaveOut(unmatchedOf: operation, from: &wish) }
+      if mustAwaitSnapshot(of: operation, wanted) { return complete(operation, .notReady) }
+      if operation.hasFoundKeys || meansRows(operation) { leaveOut(unmatchedOf: operation, from: &wanted) }
     case .noWait:
-      if let held = locks.holders(against: wish, for: operation.owner) {
+      if let held = locks.holders(against: wanted, for: operation.owner) {
         return complete(operation, .failed(lockNotAvailable(held)))
       }
     case .skipLocked:
-      wish.keys = locks.free(wish, for: operation.owner)
+      wanted.keys = locks.free(wanted, for: operation.owner)
       if case .lock(let read, _) = operation.request.payload, let limit = read.rowLimit {
-        wish.keys = Array(wish.keys.prefix(limit))
+        wanted.keys = Array(wanted.keys.prefix(limit))
       }
     }
-    operation.keys = wish.keys
-    if operation.onlyWaits { wish.keys.removeAll { !isWritten($0, against: wish.strength, for: operation.owner) } }
+    operation.keys = wanted.keys
+    if operation.onlyWaits { wanted.keys.removeAll { !isWritten($0, against: wanted.strength, for: operation.owner) } }
     let mayBeRange = operation.request.whole == nil && !operation.isLockingRead && !operation.onlyWaits
-    if evaluation.take(wish, orQueue: operation.lockRequest, mayBeRange: mayBeRange) { return evaluate(operation) }
-    wait(operation, for: wish)
+    if evaluation.take(wanted, orQueue: operation.lockRequest, mayBeRange: mayBeRange) { return evaluate(operation) }
+    wait(operation, for: wanted)
   }
 
   private func answer(to obstacle: Obstacle) -> TabletAnswer<MutateAnswer> {
@@ -83,11 +83,11 @@ extension TabletLeader {
     }
   }
 
-  private func wait(_ operation: WriteOperation, for wish: LockTable.Wish) {
+  private func wait(_ operation: WriteOperation, for wanted: LockRequest) {
     operation.waitBegan = now
-    if operation.namesRows, meetsOpenTransaction(wish, for: operation.owner) { operation.hasWaitedForOpen = true }
+    if operation.namesRows, meetsOpenTransaction(wanted, for: operation.owner) { operation.hasWaitedForOpen = true }
     // A prepared transaction may have committed before the request came, at a time that this clock has not reached.
-    if operation.followsRows, operation.foundAt == nil, !meetsDecided(wish, for: operation.owner) {
+    if operation.followsRows, operation.foundAt == nil, !meetsDecided(wanted, for: operation.owner) {
       operation.waitsSince = environment.clock.now()
     }
     probe("write waits for a row lock")
@@ -100,32 +100,32 @@ extension TabletLeader {
     handOn(to: operation)
   }
 
-  private func wishedLocks(of operation: WriteOperation, found: [[UInt8]]?) -> Result<LockTable.Wish, Refused> {
+  private func wantedLocks(of operation: WriteOperation, found: [[UInt8]]?) -> Result<LockRequest, Refused> {
     do throws(MVCCError) {
       switch operation.request.payload {
       case .documents(let documents):
         let keys = documents.map(\.documentKey).sorted { KeyRange.isLess($0, $1) }
-        return .success(LockTable.Wish(keys: keys, strength: .update))
+        return .success(LockRequest(keys: keys, strength: .update))
       case .rows(let mutation):
         let strength = mutation.lockStrength
-        if let found { return .success(LockTable.Wish(keys: found, strength: strength)) }
+        if let found { return .success(LockRequest(keys: found, strength: strength)) }
         switch target(of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction) {
         case .failure(let refused): return .failure(refused)
         case .success(let target):
           guard case .keys(let keys) = try target.lockScope(of: mutation) else {
             return .failure(Refused(answer: .notReady))
           }
-          return .success(LockTable.Wish(keys: keys, strength: strength))
+          return .success(LockRequest(keys: keys, strength: strength))
         }
       case .hold(let held):
         if let refusal = refusal(ofProxyLocks: operation) { return .failure(Refused(answer: refusal)) }
-        return .success(LockTable.Wish(keys: held.keys, strength: held.locking.strength))
+        return .success(LockRequest(keys: held.keys, strength: held.locking.strength))
       // The host takes them apart.
       case .entries: return .failure(Refused(answer: .notReady))
       case .run: return .failure(Refused(answer: .notReady))
       case .lock(_, let locking):
         guard let found else { return .failure(Refused(answer: .notReady)) }
-        return .success(LockTable.Wish(keys: found, strength: locking.strength))
+        return .success(LockRequest(keys: found, strength: locking.strength))
       }
     } catch {
       return .failure(Refused(answer: tablet.answer(for: error)))

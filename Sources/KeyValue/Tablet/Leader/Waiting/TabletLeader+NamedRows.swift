@@ -19,16 +19,16 @@ extension TabletLeader {
 
   /// Whether somebody's lock stands in the way of one of these rows who may have committed: its client may have the answer
   /// already, and then `NOWAIT` must not fail, nor `SKIP LOCKED` skip the row.
-  func mustAwaitDecision(_ wish: LockTable.Wish, for owner: LockTable.Owner) -> Bool {
-    let isDecided = meetsDecided(wish, for: owner)
+  func mustAwaitDecision(_ wanted: LockRequest, for owner: LockTable.Owner) -> Bool {
+    let isDecided = meetsDecided(wanted, for: owner)
     if isDecided { probe("a statement that does not wait for locks awaits a decision") }
     return isDecided
   }
 
   /// Whether a transaction that is no longer open holds one of the locks.
-  func meetsDecided(_ wish: LockTable.Wish, for owner: LockTable.Owner) -> Bool {
-    wish.keys.contains { key in
-      let held = locks.holders(against: LockTable.Wish(keys: [key], strength: wish.strength), for: owner)
+  func meetsDecided(_ wanted: LockRequest, for owner: LockTable.Owner) -> Bool {
+    wanted.keys.contains { key in
+      let held = locks.holders(against: LockRequest(keys: [key], strength: wanted.strength), for: owner)
       return held?.owners.contains { holder in
         transactionOwners[holder].flatMap { transactions[$0] }.map { !$0.isOpen && !keepsLocks($0) } ?? false
       } ?? false
@@ -42,9 +42,9 @@ extension TabletLeader {
 
   /// Whether a statement has to look at locked rows in its snapshot, and that time is not safe yet. It then comes again in a
   /// moment. The lock that it would wait for instead may be held for any time, on a row that it does not even see.
-  func mustAwaitSnapshot(of operation: WriteOperation, _ wish: LockTable.Wish) -> Bool {
+  func mustAwaitSnapshot(of operation: WriteOperation, _ wanted: LockRequest) -> Bool {
     guard let context = operation.request.transaction, context.isolation == .repeatableRead,
-      let snapshot = context.readTime, locks.holders(against: wish, for: operation.owner) != nil,
+      let snapshot = context.readTime, locks.holders(against: wanted, for: operation.owner) != nil,
       meansRows(operation), safeReadTime(wanted: snapshot) == nil,
       Rule.unseenRowsBlockNothing.holds
     else { return false }
@@ -60,13 +60,13 @@ extension TabletLeader {
   /// an UPDATE of a row that another transaction has just inserted finds nothing, and one whose condition is not true of a
   /// locked row does not wait for it. (In SERIALIZABLE it does: the lock stands for what it has read.) The costly parts of a
   /// condition count as true here.
-  func leaveOut(unmatchedOf operation: WriteOperation, from wish: inout LockTable.Wish) {
-    guard id != .catalog, locks.holders(against: wish, for: operation.owner) != nil, let store = tablet.store,
+  func leaveOut(unmatchedOf operation: WriteOperation, from wanted: inout LockRequest) {
+    guard id != .catalog, locks.holders(against: wanted, for: operation.owner) != nil, let store = tablet.store,
       case .rows(let mutation) = operation.request.payload,
       operation.request.transaction?.isolation != .serializable
     else { return }
-    let free = Set(locks.free(wish, for: operation.owner))
-    let locked = wish.keys.filter { !free.contains($0) }
+    let free = Set(locks.free(wanted, for: operation.owner))
+    let locked = wanted.keys.filter { !free.contains($0) }
     var snapshot: HybridTime?
     if let context = operation.request.transaction, context.isolation > .readCommitted {
       guard let time = context.readTime, time >= tablet.historyCutoff, safeReadTime(wanted: time) != nil else { return }
@@ -74,7 +74,7 @@ extension TabletLeader {
     }
     // Who is about to commit may have done so for its client.
     guard locked.count <= Self.inspectedKeysMax,
-      locked.allSatisfy({ isHeldByOpen($0, wish.strength, operation.owner) }),
+      locked.allSatisfy({ isHeldByOpen($0, wanted.strength, operation.owner) }),
       tablet.blocker(of: .points(locked), at: snapshot ?? .max, except: operation.transaction?.id) == nil,
       case .success(let target) = target(
         of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction)
@@ -102,7 +102,7 @@ extension TabletLeader {
       left = left.intersection(present).subtracting(changed)
     }
     probe("a statement does not wait for rows that it would not change")
-    wish.keys.removeAll { left.contains($0) }
+    wanted.keys.removeAll { left.contains($0) }
     operation.answeredAfter = unapplied.lastIndex(of: locked)
   }
 
@@ -116,10 +116,10 @@ extension TabletLeader {
   }
 
   /// An insert of a taken key fails at once where the row is only locked. Rows behind one that it has to wait for do not count yet.
-  func refusal(ofInsert operation: WriteOperation, before wish: LockTable.Wish) -> TabletAnswer<MutateAnswer>? {
+  func refusal(ofInsert operation: WriteOperation, before wanted: LockRequest) -> TabletAnswer<MutateAnswer>? {
     guard case .rows(var mutation) = operation.request.payload, case .insert(let rows, .fail) = mutation.mutation,
       !mutation.isBlind, id != .catalog, rows.count <= environment.settings.slicedKeysMax,
-      !locks.isFree(wish, for: operation.owner), let store = tablet.store, tablet.refusal(MutateAnswer.self) == nil,
+      !locks.isFree(wanted, for: operation.owner), let store = tablet.store, tablet.refusal(MutateAnswer.self) == nil,
       case .success(let target) = target(
         of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction),
       target.isCheap(mutation)
@@ -131,17 +131,17 @@ extension TabletLeader {
     if first.isEmpty { return nil }
     mutation.mutation = .insert(rows: Array(first), onConflict: .fail)
     do throws(MVCCError) {
-      _ = try target.evaluate(mutation, reading: store, overlay: overlay(over: wish.keys, of: operation.transaction))
+      _ = try target.evaluate(mutation, reading: store, overlay: overlay(over: wanted.keys, of: operation.transaction))
       return nil
     } catch {
       probe("an insert fails without waiting for a lock")
-      operation.answeredAfter = max(operation.answeredAfter, unapplied.lastIndex(of: wish.keys))
+      operation.answeredAfter = max(operation.answeredAfter, unapplied.lastIndex(of: wanted.keys))
       return tablet.answer(for: error)
     }
   }
 
-  func meetsOpenTransaction(_ wish: LockTable.Wish, for owner: LockTable.Owner) -> Bool {
-    wish.keys.contains { locks.holders(of: $0, against: wish.strength, besides: owner).contains(where: isOpen) }
+  func meetsOpenTransaction(_ wanted: LockRequest, for owner: LockTable.Owner) -> Bool {
+    wanted.keys.contains { locks.holders(of: $0, against: wanted.strength, besides: owner).contains(where: isOpen) }
   }
 
   private func isOpen(_ owner: LockTable.Owner) -> Bool {
@@ -149,7 +149,7 @@ extension TabletLeader {
   }
 
   private func isHeldByOpen(_ key: [UInt8], _ strength: RowLockStrength, _ owner: LockTable.Owner) -> Bool {
-    let held = locks.holders(against: LockTable.Wish(keys: [key], strength: strength), for: owner)
+    let held = locks.holders(against: LockRequest(keys: [key], strength: strength), for: owner)
     return held?.owners.allSatisfy(isOpen) ?? true
   }
 }

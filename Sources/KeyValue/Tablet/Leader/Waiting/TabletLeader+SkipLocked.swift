@@ -14,15 +14,15 @@ extension TabletLeader {
     var left = Set(found)
     var chosen: [[UInt8]] = []
     for key in locking.order where chosen.count < limit && left.remove(key) != nil {
-      let wish = LockTable.Wish(keys: [key], strength: locking.strength)
-      if let held = locks.holders(against: wish, for: operation.owner) {
+      let wanted = LockRequest(keys: [key], strength: locking.strength)
+      if let held = locks.holders(against: wanted, for: operation.owner) {
         // A commit in this tablet alone releases its locks before its client is answered.
         guard held.owners.contains(where: { transactionOwners[$0].flatMap { tablet.ledger.staged[$0] } != nil }) else {
           continue
         }
-        handOn(wishedBy: wish, for: operation.owner)
-        if mustAwaitDecision(wish, for: operation.owner) { return nil }
-        if locks.holders(against: wish, for: operation.owner) != nil { continue }
+        handOn(wantedBy: wanted, for: operation.owner)
+        if mustAwaitDecision(wanted, for: operation.owner) { return nil }
+        if locks.holders(against: wanted, for: operation.owner) != nil { continue }
       }
       if stillPasses(key, read, for: operation) { chosen.append(key) }
     }

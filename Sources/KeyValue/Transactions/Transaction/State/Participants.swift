@@ -70,13 +70,13 @@ struct Participants {
   init() {}
 
   /// Those of a borrowed transaction. Nil where the catalog lacks one.
-  init?(_ stakes: [Loan.Stake], in catalog: CatalogSnapshot) {
-    for stake in stakes {
-      guard let tablet = catalog.tablets[stake.tablet] else { return nil }
+  init?(_ lentParticipants: [Loan.LentParticipant], in catalog: CatalogSnapshot) {
+    for lentParticipant in lentParticipants {
+      guard let tablet = catalog.tablets[lentParticipant.tablet] else { return nil }
       let index = join(tablet)
-      all[index].epoch = stake.epoch
-      all[index].lastKept = stake.lastKept
-      all[index].splits = stake.lastSplit.map { [$0] } ?? []
+      all[index].epoch = lentParticipant.epoch
+      all[index].lastKept = lentParticipant.lastKept
+      all[index].splits = lentParticipant.lastSplit.map { [$0] } ?? []
     }
   }
 
@@ -152,9 +152,9 @@ struct Participants {
 
   /// Adds what a home has done in a tablet that is a participant.
   mutating func add(_ part: Footprint.Part) {
-    guard let index = index(of: part.stake.tablet) else { return }
-    all[index].epoch = all[index].epoch ?? part.stake.epoch
-    all[index].lastKept = part.stake.lastKept
+    guard let index = index(of: part.lentParticipant.tablet) else { return }
+    all[index].epoch = all[index].epoch ?? part.lentParticipant.epoch
+    all[index].lastKept = part.lentParticipant.lastKept
     all[index].grow(pendingBytes: part.pendingBytes, locksRows: part.locksRows, contenderCount: part.contenderCount)
     for (relation, writes) in part.relations { all[index].touch(relation, writes: writes) }
   }

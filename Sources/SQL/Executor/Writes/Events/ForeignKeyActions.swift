@@ -213,7 +213,7 @@ final class ForeignKeyActions {
           try await writer.change(
             RowChange(old: old, new: try await new(old, following: referenced)), by: operation, lockedAt: lockedAt)
         }
-        try await Pace.breathe()
+        try await Pace.yieldIfDue()
       }
     }
 

@@ -74,7 +74,7 @@ struct RowGathering {
         // A row may get another parent before it is locked.
         let rows = try await lock(found, of: child).filter { $1.isEqual(to: $0, at: key.columns) }.map(\.current)
         try await move(rows, of: child, to: home)
-        try await Pace.breathe()
+        try await Pace.yieldIfDue()
       }
     }
   }

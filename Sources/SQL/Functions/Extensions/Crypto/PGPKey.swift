@@ -35,7 +35,7 @@ struct PGPKey {
     numbers = []
     for _ in 0..<count { numbers.append(try body.takeLargeNumber()) }
     let part = Array(whole.dropLast(body.count))
-    id = Array(try Digest.sha1([0x99] + bigEndianBytes(part.count, count: 2) + part).suffix(8))
+    id = Array(try DigestAlgorithm.sha1([0x99] + bigEndianBytes(part.count, count: 2) + part).suffix(8))
   }
 
   /// Finds the one subkey that encrypts.
@@ -82,7 +82,7 @@ struct PGPKey {
     let whole = body
     for _ in 0..<(algorithm == Self.elgamal ? 1 : 4) { numbers.append(try body.takeLargeNumber()) }
     let part = Array(whole.dropLast(body.count))
-    let checksum = protection == 254 ? try Digest.sha1(part) : sumOfBytes(part)
+    let checksum = protection == 254 ? try DigestAlgorithm.sha1(part) : sumOfBytes(part)
     guard try body.take(checksum.count) == checksum else { throw Self.corrupt }
   }
 

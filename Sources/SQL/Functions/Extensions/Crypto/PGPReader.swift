@@ -89,7 +89,7 @@ struct PGPReader {
     if packet.tag == .protected {
       guard try packet.body.takeByte() == 1, packet.body.count >= prefixSize + 22 else { throw .corruptMessage }
       plain = try key.cipher.feedback(packet.body, encrypts: false, key: key.bytes)
-      let expected = PGPWriter.detectionCodeHeader + (try Digest.sha1(Array(plain.dropLast(20))))
+      let expected = PGPWriter.detectionCodeHeader + (try DigestAlgorithm.sha1(Array(plain.dropLast(20))))
       guard CRYPTO_memcmp(expected, Array(plain.suffix(22)), 22) == 0 else { throw .corruptMessage }
       plain.removeLast(22)
     } else {

@@ -44,7 +44,7 @@ struct PGPWriter {
     var body: [UInt8]
     if options.detectsModification {
       plain += Self.detectionCodeHeader
-      plain += try Digest.sha1(plain)
+      plain += try DigestAlgorithm.sha1(plain)
       body = [1] + (try cipher.feedback(plain[...], encrypts: true, key: key))
     } else {
       // This older form starts the cipher anew behind the random bytes.

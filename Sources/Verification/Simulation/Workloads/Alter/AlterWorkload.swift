@@ -81,7 +81,7 @@ package final class AlterWorkload: Workload {
   /// - Returns: the reply, and the statement as a write without a value.
   private func run(_ sql: String, _ client: SimulatedClient) async -> (SimulatedClient.Reply<[Row]>, LastWrites.Write) {
     let start = client.now
-    let reply = await client.ask(patienceNanoseconds: 23_000_000_000) { core throws(SQLError) in
+    let reply = await client.ask(timeoutNanoseconds: 23_000_000_000) { core throws(SQLError) in
       try await core.run(sql, timeout: "20s")
     }
     var write = LastWrites.Write(start: start, end: client.now, outcome: .refused)
