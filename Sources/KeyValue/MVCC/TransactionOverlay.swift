@@ -1,3 +1,4 @@
+import Coding
 import DequeModule
 import Keys
 import Schema
