@@ -19,6 +19,7 @@ from collections import Counter
 from contextlib import ExitStack, closing
 from pathlib import Path
 
+from parts.clusters import LocalCluster
 from parts.hosting.clients import install_django
 from parts.hosting.hosts import Failure, require, run, wait_until
 from parts.regression import servers
@@ -117,7 +118,7 @@ class Campaign:
             if not is_kill:
                 os.kill(process, signal.SIGCONT)
         if is_kill:
-            run(servers.ROOT / "cluster/node", str(VICTIM), "start", "--dir", self.home)
+            LocalCluster(self.home).operate(VICTIM, "start")
 
     def replays(self) -> Counter[str]:
         counts: Counter[str] = Counter()

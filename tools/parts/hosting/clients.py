@@ -4,12 +4,12 @@ import dataclasses
 import json
 import pathlib
 import re
-import shutil
 import subprocess
 import threading
 import time
 
-from .hosts import ROOT, Host, require, run, wait_until
+from .hosts import Host, require, wait_until
+from .site import install
 
 PACKAGES = ("Django==5.2.20", "psycopg[binary]==3.3.10")
 PGBENCH = "/usr/lib/postgresql/15/bin/pgbench"
@@ -67,14 +67,7 @@ class Attempt:
 
 def install_django() -> pathlib.Path:
     """Returns a Python that has Django. It is kept under .build/service."""
-    home = ROOT / ".build/service"
-    mark, wanted = home / "installed", " ".join(PACKAGES)
-    if not mark.exists() or mark.read_text() != wanted:
-        shutil.rmtree(home, ignore_errors=True)
-        run("python3", "-m", "venv", home)
-        run(home / "bin/pip", "install", "-q", *PACKAGES)
-        mark.write_text(wanted)
-    return home / "bin/python"
+    return install("service", PACKAGES) / "python"
 
 
 class Clients:

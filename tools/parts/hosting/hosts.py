@@ -28,11 +28,13 @@ def require(condition: object, message: str) -> None:
         raise Failure(message)
 
 
-def run(*command: str | pathlib.Path, stdin: str = "", seconds: float = 600) -> str:
+def run(*command: str | pathlib.Path, stdin: str = "", seconds: float = 600, environment: Mapping[str, str] | None = None) -> str:
     """Returns the standard output of a command that has to succeed."""
     shown = " ".join(map(str, command))
     try:
-        done = subprocess.run(command, input=stdin, text=True, capture_output=True, timeout=seconds, start_new_session=True)
+        done = subprocess.run(
+            command, input=stdin, text=True, capture_output=True, timeout=seconds, env=environment, start_new_session=True
+        )
     except subprocess.TimeoutExpired:
         raise Failure(f"{shown} did not end within {seconds} s") from None
     require(done.returncode == 0, f"{shown} ended with {done.returncode}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")

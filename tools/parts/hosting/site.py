@@ -3,10 +3,13 @@
 import os
 import signal
 import subprocess
+import sys
 import threading
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from pathlib import Path
+
+from parts.clusters import LocalCluster
 
 from .hosts import ROOT, require, run
 
@@ -25,6 +28,13 @@ def install(name: str, packages: tuple[str, ...]) -> Path:
     return home / "bin"
 
 
+def enter(name: str, packages: tuple[str, ...]) -> None:
+    """Runs this program again in such an environment, unless it runs there already."""
+    python = install(name, packages) / "python"
+    if Path(sys.prefix) != python.parents[1]:
+        os.execv(python, [str(python), *sys.argv])
+
+
 class Site:
     """The cluster, a directory, and the processes and threads that end with them."""
 
@@ -32,21 +42,12 @@ class Site:
         self.stack, self.home, self.port = stack, home, port
         self.directory = home / "cluster"
         home.mkdir()
-        stack.callback(lambda: subprocess.run([ROOT / "cluster/destroy", "--dir", self.directory], capture_output=True))
-        run(
-            ROOT / "cluster/start",
-            "--no-build",
-            "--dir",
-            self.directory,
-            "--sql-port",
-            str(port),
-            "--nodes",
-            str(nodes),
-            *options,
-        )
+        self.cluster = LocalCluster(self.directory)
+        stack.callback(self.cluster.destroy)
+        self.cluster.start(port, "--nodes", str(nodes), *options)
 
     def operate(self, node: int, verb: str) -> None:
-        print(run(ROOT / "cluster/node", str(node), verb, "--dir", self.directory), flush=True)
+        print(self.cluster.operate(node, verb), flush=True)
 
     def sql(self, text: str, database: str = "apus") -> str:
         return run("psql", "-XAtq", "-h", "127.0.0.1", "-p", str(self.port), "-U", "apus", "-c", text, database)

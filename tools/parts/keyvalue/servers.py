@@ -1,7 +1,6 @@
 """A Redis or Valkey and a cluster of Apus, started for one run."""
 
 import argparse
-import os
 import shutil
 import signal
 import socket
@@ -12,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
+from parts.builds import add_binary_option, use_binary
 from parts.hosting.hosts import require, wait_until
 from parts.regression import servers
 from parts.regression.client import Session
@@ -74,8 +74,7 @@ def split(port: int, database: int, tablets: int) -> None:
 
 def add_options(parser: argparse.ArgumentParser, port: int, nodes: int) -> None:
     add = parser.add_argument
-    binary = os.environ.get("APUS_BINARY", ROOT / ".build/release/apus")
-    add("--binary", type=Path, default=binary, help="the program (default: APUS_BINARY, or the release build)")
+    add_binary_option(parser)
     add("--nodes", type=int, choices=range(1, 10), default=nodes, metavar="N", help=f"of the cluster (default {nodes})")
     add("--tablets", type=int, choices=range(1, 65), default=1, metavar="N", help="split the keys into N tablets (default 1)")
     add("--port", type=int, default=port, help=f"the first node's SQL port; Redis gets the ninth behind it (default {port})")
@@ -97,8 +96,7 @@ def both(
             ports = [options.port]
             stack.enter_context(redis(directory / "second", options.port, *settings, package=package))
         elif not options.apus:
-            require(options.binary.is_file(), f"there is no {options.binary}; run tools/build, or name a program with --binary")
-            os.environ["APUS_BINARY"] = str(options.binary.resolve())
+            use_binary(options.binary)
             stack.enter_context(servers.apus(directory, options.port, options.nodes, is_built=True))
         if options.tablets > 1 and not options.self_check:
             split(ports[0], database, options.tablets)

@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
 
-from parts.hosting.hosts import ROOT, Failure, require, run
+from parts.clusters import LocalCluster
+from parts.hosting.hosts import Failure, require
 from parts.regression.client import Lost, Row, Session
 from parts.web.scene import PATIENCE, Scene, same
 
@@ -76,7 +77,7 @@ class Trial:
         """Kills the leader of the west's tablets. It comes back with the API on this layout's database."""
         os.environ["APUS_API_DATABASE"] = self.layout.name
         for verb in "kill", "start":
-            run(ROOT / "cluster/node", "1", verb, "--dir", self.scene.directory)
+            LocalCluster(self.scene.directory).operate(1, verb)
 
     def compare(self, sessions: tuple[Session, Session], template: str) -> None:
         sql = template.format(**self.marks)

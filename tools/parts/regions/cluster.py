@@ -6,17 +6,17 @@ import json
 import os
 import re
 import signal
-import subprocess
-import sys
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from parts.capacity.clients import Database
+from parts.clusters import LocalCluster, exit_on_failure
+from parts.hosting.hosts import ROOT, Failure
 from parts.regions import application
 from parts.regions.application import REGIONS
 
-SCRIPTS = Path(__file__).resolve().parents[3] / "cluster"
+SCRIPTS = ROOT / "cluster"
 
 
 def add_options(parser: argparse.ArgumentParser, round_trip_ms: int) -> None:
@@ -41,13 +41,15 @@ class Cluster:
     def ports(self, region: str) -> list[int]:
         return [self.port + node - 1 for node in self.nodes(region)]
 
-    def script(self, name: str, *arguments: str) -> str:
-        command = [str(SCRIPTS / name), "--dir", str(self.directory / "data"), *arguments]
-        done = subprocess.run(command, env=os.environ | self.environment, text=True, capture_output=True)
-        if done.returncode != 0:
-            sys.exit(f"error: {' '.join(command)}:\n{done.stdout}{done.stderr}")
-        return done.stdout
+    @property
+    def _local(self) -> LocalCluster:
+        return LocalCluster(self.directory / "data", environment=os.environ | self.environment)
 
+    @exit_on_failure()
+    def script(self, name: str, *arguments: str) -> str:
+        return self._local.script(name, *arguments)
+
+    @exit_on_failure()
     def start(self, builds: bool) -> None:
         lines = ["nodes:"]
         lines += [f"  - {{cloud: sky, region: {r}, zone: {r}{zone}}}" for zone in range(self.zones) for r in REGIONS]
@@ -55,10 +57,11 @@ class Cluster:
         lines += [f"  - {{between: [{a}, {b}], ms: {self.round_trip_ms}}}" for a, b in itertools.combinations(REGIONS, 2)]
         topology = self.directory / "topology.yaml"
         topology.write_text("\n".join(lines) + "\n")
-        self.script("start", "--topology", str(topology), "--sql-port", str(self.port), *([] if builds else ["--no-build"]))
+        self._local.start(self.port, "--topology", topology, builds=builds)
 
     def stop(self) -> None:
-        subprocess.run([SCRIPTS / "stop", "--dir", self.directory / "data"], capture_output=True)
+        with suppress(Failure):
+            self._local.script("stop")
 
     def load(self, price_voters: str | None = None) -> None:
         """With `price_voters`, the price list has all its voters in that region."""

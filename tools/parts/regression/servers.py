@@ -6,9 +6,12 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
+
+from parts.clusters import LocalCluster, exit_on_failure
+from parts.hosting.hosts import Failure
 
 from .client import Session
 
@@ -62,20 +65,25 @@ def administer(server: Server, database: str, sql: str) -> None:
 @contextmanager
 def apus(directory: Path, port: int, nodes: int, is_built: bool) -> Iterator[Server]:
     home = directory / "apus"
-    start: list[str | Path] = [ROOT / "cluster/start", "--dir", home, "--sql-port", str(port), "--nodes", str(nodes)]
+    cluster = LocalCluster(home)
+
+    @exit_on_failure()
+    def start(builds: bool) -> None:
+        cluster.start(port, "--nodes", str(nodes), builds=builds)
 
     def restart() -> str:
         log = (home / "node1/apus.log").read_text(errors="replace").splitlines()
         reasons = [line for line in log[-400:] if "Fatal error" in line or "Crash" in line]
-        subprocess.run([ROOT / "cluster/node", "1", "kill", "--dir", home], capture_output=True, check=False)
-        run(*start, "--no-build")
+        with suppress(Failure):
+            cluster.operate(1, "kill")
+        start(builds=False)
         return "\n".join(reasons[-2:] or log[-3:])
 
     try:
-        run(*start, *(["--no-build"] if is_built else []))
+        start(builds=not is_built)
         yield Server(port, restart)
     finally:
-        subprocess.run([ROOT / "cluster/destroy", "--dir", home], capture_output=True, check=False)
+        cluster.destroy()
 
 
 @contextmanager
