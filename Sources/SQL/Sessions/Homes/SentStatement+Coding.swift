@@ -3,6 +3,7 @@ import Keys
 import Operations
 import Plan
 import Schema
+import SessionRegistry
 import SessionState
 import Values
 
