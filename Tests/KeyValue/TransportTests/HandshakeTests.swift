@@ -57,7 +57,9 @@ struct HandshakeTests {
     var introduction = Introduction(identity: identity, recipient: NodeID(4))
     let bytes = introduction.encoded()
     #expect(try Introduction(decodingStartOf: bytes) == introduction)
-    #expect(try Introduction(decodingStartOf: bytes + [1, 2, 3]) == introduction)
+    var withBuild = introduction
+    withBuild.versions.build = "a build"
+    #expect(try Introduction(decodingStartOf: withBuild.encoded() + [1, 2, 3]) == withBuild)
     for count in 0..<bytes.count {
       #expect(throws: CodingError.self) { try Introduction(decodingStartOf: Array(bytes.prefix(count))) }
     }
