@@ -1,4 +1,5 @@
 import CHeap
+import Dispatch
 import Glibc
 import Synchronization
 import Values
@@ -35,27 +36,16 @@ extension EvaluationContext {
 /// The result of work on another thread.
 private final class Outcome<Value: Sendable>: Sendable {
   private let result = Mutex<Result<Value, SQLError>?>(nil)
-  nonisolated(unsafe) private let ended = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
-
-  init() { sem_init(ended, 0, 0) }
-
-  deinit {
-    sem_destroy(ended)
-    ended.deallocate()
-  }
+  private let ended = DispatchSemaphore(value: 0)
 
   func set(_ new: Result<Value, SQLError>) {
     result.withLock { $0 = new }
-    sem_post(ended)
+    ended.signal()
   }
 
-  /// Nil where the work goes on after 10 ms.
+  /// Nil where the work goes on after 10 ms. A simulation stands still meanwhile, so this real time changes none of its results.
   func wait() -> Result<Value, SQLError>? {
-    var until = timespec()
-    clock_gettime(CLOCK_REALTIME, &until)
-    let (seconds, nanoseconds) = (until.tv_nsec + 10_000_000).quotientAndRemainder(dividingBy: 1_000_000_000)
-    until = timespec(tv_sec: until.tv_sec + seconds, tv_nsec: nanoseconds)
-    sem_timedwait(ended, &until)
+    _ = ended.wait(timeout: .now() + .milliseconds(10))
     return result.withLock { $0.take() }
   }
 }
