@@ -309,7 +309,8 @@ let modules: [Target] = [
   module(
     "Cluster/Upkeep",
     [
-      "Keys", "Node", "Runtime", "Sessions", "Schema", "SessionRegistry", "SessionState", "Tablet", "Transactions", "Values",
+      "Keys", "Node", "Runtime", "Sessions", "Schema", "SessionRegistry", "SessionState", "Tablet", "Transactions",
+      "Values",
     ],
     settings: cold),
   module(
@@ -342,7 +343,8 @@ let modules: [Target] = [
     "Fronts/WebAPI",
     [
       "Binder", "Changes", "Executor", "Expressions", "Keys", "Node", "Operations", "PostgresWire", "RestQueries",
-      "Runtime", "Sessions", "Schema", "Security", "SessionRegistry", "SessionState", "Tokens", "Transactions", "Values",
+      "Runtime", "Sessions", "Schema", "Security", "SessionRegistry", "SessionState", "Tokens", "Transactions",
+      "Values",
       nio, nioHTTP, nioWebSocket, deque,
     ], settings: compact),
   module("Fronts/RedisFiles", settings: compact),
@@ -361,7 +363,8 @@ let modules: [Target] = [
   module(
     "Fronts/Subscriptions",
     [
-      "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "Sessions", "Schema", "SessionRegistry",
+      "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "Sessions", "Schema",
+      "SessionRegistry",
       "SessionState", "Tablet", "Transactions", "Values", logging,
     ], settings: compact),
 
@@ -376,7 +379,8 @@ let modules: [Target] = [
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Coding", "Console", "Cron", "Encryption",
       "Executor", "Histograms", "Keys", "Mutants", "Node", "Operations", "Crypto", "PlacementRules", "PostgresWire",
-      "RedisServer", "RowExpiry", "Runtime", "Sessions", "Scheduling", "Schema", "Security", "SessionRegistry", "SessionState",
+      "RedisServer", "RowExpiry", "Runtime", "Sessions", "Scheduling", "Schema", "Security", "SessionRegistry",
+      "SessionState",
       "Standby", "Storage", "Subscriptions", "Tablet", "Tokens", "TraceExport", "Traces", "Transactions", "Transport",
       "Upkeep", "Values", "WebAPI", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
     ], settings: cold),
@@ -395,7 +399,8 @@ let modules: [Target] = [
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Checkers", "Coding", "Cron", "RowExpiry",
       "Upkeep", "Executor", "Keys",
-      "Node", "Operations", "Raft", "RedisServer", "Runtime", "Sessions", "Scheduling", "Schema", "SessionState", "Standby",
+      "Node", "Operations", "Raft", "RedisServer", "Runtime", "Sessions", "Scheduling", "Schema", "SessionState",
+      "Standby",
       "Storage",
       "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ], settings: compact),

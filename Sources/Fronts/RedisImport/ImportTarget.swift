@@ -184,7 +184,9 @@ final class ImportTarget {
   }
 
   /// - Returns: false where nothing has taken effect.
-  private func attempt(storing next: State?, _ connection: RedisConnection, _ refused: (ImportedCommand, String) throws -> Void)
+  private func attempt(
+    storing next: State?, _ connection: RedisConnection, _ refused: (ImportedCommand, String) throws -> Void
+  )
     throws -> Bool
   {
     var commands: [(arguments: [Bytes], place: Int?)] = []
@@ -201,7 +203,8 @@ final class ImportTarget {
     select(0)
     let update = try next.map { ImportedCommand.words("SET", Self.stateKey) + [Bytes(try JSONEncoder().encode($0))] }
     commands.append((update ?? ImportedCommand.words("DEL", Self.stateKey), nil))
-    try connection.send([ImportedCommand.words("MULTI")] + commands.map { $0.arguments } + [ImportedCommand.words("EXEC")])
+    try connection.send(
+      [ImportedCommand.words("MULTI")] + commands.map { $0.arguments } + [ImportedCommand.words("EXEC")])
     let queued = try (0...commands.count).map { _ in try connection.receive() }.dropFirst()
     let outcome = try connection.receive()
     var failed: [Int] = []

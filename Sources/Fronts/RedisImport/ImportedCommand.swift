@@ -44,7 +44,9 @@ struct ImportedCommand {
   }
 
   /// The commands that replace a key. A large collection takes many, and the expiry comes last, so that it cannot pass between them.
-  static func replace(_ name: KeyName, by value: RDBValue, expiry: Int?, _ take: (ImportedCommand) throws -> Void) throws {
+  static func replace(_ name: KeyName, by value: RDBValue, expiry: Int?, _ take: (ImportedCommand) throws -> Void)
+    throws
+  {
     func send(_ command: String, _ rest: [Bytes] = []) throws {
       try take(ImportedCommand(database: name.database, arguments: [Bytes(command.utf8), name.key] + rest))
     }
@@ -84,7 +86,8 @@ struct ImportedCommand {
 
   static func counters(of group: RDBStream.Group, in name: KeyName) -> ImportedCommand {
     let counters = words(text(group.lastID), "ENTRIESREAD", "\(group.readCount ?? -1)")
-    return ImportedCommand(database: name.database, arguments: words("XGROUP", "SETID") + [name.key, group.name] + counters)
+    return ImportedCommand(
+      database: name.database, arguments: words("XGROUP", "SETID") + [name.key, group.name] + counters)
   }
 
   private static func text(_ id: RDBStream.ID) -> String { "\(id.time)-\(id.sequence)" }

@@ -43,7 +43,9 @@ struct SnapshotCopy {
       report.list(names)
     }
     func function(_ arguments: [Bytes]) throws {
-      try target.write(ImportedCommand(database: RedisLimits.functionDatabase, arguments: ImportedCommand.words("FUNCTION") + arguments))
+      try target.write(
+        ImportedCommand(
+          database: RedisLimits.functionDatabase, arguments: ImportedCommand.words("FUNCTION") + arguments))
     }
     // A function may have moved to another library, so all are loaded again.
     let loadsLibraries = names.contains(where: \.isLibrary)

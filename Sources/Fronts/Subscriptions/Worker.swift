@@ -54,7 +54,8 @@ final class Worker {
     try await copyTables(besides: try await progress.read().copies)
     let (position, copies) = try await progress.read()
     let applier = Applier(of: own.tables, copies: copies, session, dataPlane.catalog)
-    let follower = SubscriptionFollower(own, from: position, try await context.connect(), applier, session, progress, runtime)
+    let follower = SubscriptionFollower(
+      own, from: position, try await context.connect(), applier, session, progress, runtime)
     (follower.carefulThrough, follower.endsErrors) = (carefulThrough, !hasFailedCopy)
     defer { if follower.stored > position { failureCount = 0 } }
     do throws(SQLError) {

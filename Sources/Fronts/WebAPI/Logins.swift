@@ -39,7 +39,8 @@ struct Logins: Sendable {
 
   /// - Parameter user: the role that the client has named, if any.
   /// - Throws: 28P01 for a bad token, 28000 where a host rule refuses its bearer.
-  func bearer(of text: String, as user: String? = nil, in database: String, from peer: Peer) throws(SQLError) -> APICaller
+  func bearer(of text: String, as user: String? = nil, in database: String, from peer: Peer) throws(SQLError)
+    -> APICaller
   {
     func attempt(_ user: String) -> LoginAttempt {
       LoginAttempt(user: user, database: database, address: peer.address.host, tls: peer.tls, port: "api")
@@ -58,7 +59,8 @@ struct Logins: Sendable {
   }
 
   /// For the clients that send SQL. Their secret is a token if it looks like one.
-  func user(_ user: String, with secret: String, in database: String, from peer: Peer) async throws(SQLError) -> APICaller
+  func user(_ user: String, with secret: String, in database: String, from peer: Peer) async throws(SQLError)
+    -> APICaller
   {
     try await requireCurrentRoles()
     if secret.hasPrefix("eyJ"), secret.utf8.count(where: { $0 == UInt8(ascii: ".") }) == 2 {

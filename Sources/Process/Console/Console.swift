@@ -2,8 +2,8 @@ private import CConsoleFiles
 import Foundation
 import Keys
 import Runtime
-import Sessions
 import Schema
+import Sessions
 import Synchronization
 import Values
 

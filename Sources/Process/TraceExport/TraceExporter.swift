@@ -94,7 +94,8 @@ package actor TraceExporter {
   }
 
   private func sendBatch() async {
-    let request = TraceExportRequest(resource: resource, spans: queue.take(Self.batchSpansMax), clockOffset: currentOffset())
+    let request = TraceExportRequest(
+      resource: resource, spans: queue.take(Self.batchSpansMax), clockOffset: currentOffset())
     var pauses = Self.retryPausesNanoseconds[...]
     while true {
       switch await post(request) {

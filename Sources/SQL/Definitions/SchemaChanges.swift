@@ -198,7 +198,8 @@ package struct SchemaChanges: Sendable {
   }
 
   func lockedScan(of table: TableID) -> LockedBatches {
-    LockedBatches(dataPlane: dataPlane, loop: loop, table: table, batchRowsMax: limits.insertBatchRows, deadline: deadline)
+    LockedBatches(
+      dataPlane: dataPlane, loop: loop, table: table, batchRowsMax: limits.insertBatchRows, deadline: deadline)
   }
 
   /// Goes over all rows of a table, for what must become true of them while others write, or in the transaction, while

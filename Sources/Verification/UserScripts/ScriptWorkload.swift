@@ -88,7 +88,8 @@ final class ScriptWorkload: Workload {
       }
       guard result.rows.isEmpty else {
         throw noted(
-          ScriptError("the check yields rows before any script has run: \(ScriptHistory.text(of: result))", at: check.place))
+          ScriptError(
+            "the check yields rows before any script has run: \(ScriptHistory.text(of: result))", at: check.place))
       }
     }
     try cluster.run(on: 1) { _ in await session.terminate() }

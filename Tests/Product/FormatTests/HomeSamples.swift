@@ -30,7 +30,8 @@ extension Sample {
       [1], written { $0.write("40001") }, written { $0.write("m") }, [4, 1], [UInt8](repeating: 0, count: 8), [0, 0],
       written { $0.write([] as [Row]) }, [0, 0, 0, 0, 0, 0])
     let loan = joined(
-      [7, 9], written { $0.write(id) }, [IsolationLevel.readCommitted.rawValue, 0, 0, 4, 10, 1], lentParticipant, [1, 12, 2],
+      [7, 9], written { $0.write(id) }, [IsolationLevel.readCommitted.rawValue, 0, 0, 4, 10, 1], lentParticipant,
+      [1, 12, 2],
       values, [1, 1])
     let footprint = joined([5, 1], lentParticipant, [0, 40, 1, 0, 1, 8, 1], [1, 8, 3], [0, 0, 0])
     let returned = joined([0, 1, 1, 1, 1], footprint, [0, 0], values, [1], [3, 0])

@@ -70,7 +70,8 @@ struct RepositoryTests {
   }
 
   @Test(
-    "the key-value database needs no module of SQL", arguments: ["Cluster/Node", "Cluster/Backups", "Fronts/RedisServer"])
+    "the key-value database needs no module of SQL",
+    arguments: ["Cluster/Node", "Cluster/Backups", "Fronts/RedisServer"])
   func sqlIsOnTop(module: String) throws {
     let modules = try Self.modules()
     try #require(modules.contains(module))

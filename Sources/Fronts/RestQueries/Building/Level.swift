@@ -36,7 +36,9 @@ final class Level {
   private var own: [Clause.Kind] = []
   private var embedded: [Embedded] = []
 
-  init(_ relation: RestRelation, from source: String, _ selection: [Selected], _ clauses: [Clause], in text: StatementText)
+  init(
+    _ relation: RestRelation, from source: String, _ selection: [Selected], _ clauses: [Clause], in text: StatementText
+  )
     throws(RestError)
   {
     self.text = text

@@ -129,7 +129,9 @@ struct Write {
     "\(column.sql) \(text.catalog.typeName(column.type, declared: column.declared))"
   }
 
-  private func condition(on entry: FromEntry) throws(RestError) -> String { " WHERE " + (try entry.sql(of: .all(filters))) }
+  private func condition(on entry: FromEntry) throws(RestError) -> String {
+    " WHERE " + (try entry.sql(of: .all(filters)))
+  }
 
   private func conflictClause(updating columns: [RestRelation.Column]) throws(RestError) -> String {
     guard let resolution = shape.resolution else { return "" }

@@ -80,7 +80,9 @@ struct ConditionReader {
     return try test(of: field, &scanner, dialect == .live && depth == 1 ? .inLiveList : .inList)
   }
 
-  private mutating func test(of field: SelectedField, _ scanner: inout ParameterScanner, _ place: Place) throws(RestError) -> Condition {
+  private mutating func test(of field: SelectedField, _ scanner: inout ParameterScanner, _ place: Place)
+    throws(RestError) -> Condition
+  {
     let isNegated = scanner.take("not.")
     let start = scanner
     let name = String(decoding: scanner.take(upTo: ".("), as: UTF8.self)

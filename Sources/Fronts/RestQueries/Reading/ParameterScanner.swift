@@ -96,7 +96,8 @@ struct ParameterScanner {
       repeat { _ = take(upTo: "(-:.,>)=") } while !sees("->") && take("-")
       let key = String(decoding: start[..<rest.startIndex].withoutBlanks, as: UTF8.self)
       guard !key.isEmpty else { throw failure(expecting: "a key or an index") }
-      field.path.append(SelectedField.Step(yieldsText: yieldsText, key: key, isIndex: Int32(key) != nil && key.first != "+"))
+      field.path.append(
+        SelectedField.Step(yieldsText: yieldsText, key: key, isIndex: Int32(key) != nil && key.first != "+"))
     }
     return field
   }
@@ -104,7 +105,9 @@ struct ParameterScanner {
   mutating func field() throws(RestError) -> SelectedField { try field(named: try name()) }
 
   /// Elements with commas between them.
-  mutating func list<Element>(_ element: (inout ParameterScanner) throws(RestError) -> Element) throws(RestError) -> [Element] {
+  mutating func list<Element>(_ element: (inout ParameterScanner) throws(RestError) -> Element) throws(RestError)
+    -> [Element]
+  {
     var all: [Element] = []
     repeat {
       guard all.count < RestRequest.partsMax else { throw .limit("a list has more than \(RestRequest.partsMax) parts") }

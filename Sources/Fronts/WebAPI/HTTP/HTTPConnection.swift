@@ -71,7 +71,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler, @unc
       body += part.readableBytesView
     case .end:
       guard let head = head.take() else { return }
-      enqueue(.success(APIRequest(head, fields, body: exchange(&body, with: []), from: peer, cancellation, meter.memory)))
+      enqueue(
+        .success(APIRequest(head, fields, body: exchange(&body, with: []), from: peer, cancellation, meter.memory)))
     }
   }
 

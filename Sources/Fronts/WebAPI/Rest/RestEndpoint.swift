@@ -24,7 +24,8 @@ final class RestEndpoint: @unchecked Sendable {
   }
 
   /// - Parameter path: what follows `/rest/v1/`.
-  func respond(to request: APIRequest, at path: ArraySlice<UInt8>, for caller: APICaller) async throws(RestError) -> Response
+  func respond(to request: APIRequest, at path: ArraySlice<UInt8>, for caller: APICaller) async throws(RestError)
+    -> Response
   {
     let method = try Self.method(of: request)
     let schema = try schema(named: method == .get ? request.fields.acceptProfile : request.fields.contentProfile)

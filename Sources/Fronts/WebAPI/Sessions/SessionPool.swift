@@ -46,7 +46,8 @@ final class SessionPool: @unchecked Sendable {
   }
 
   /// The caller has to give it back.
-  func take(_ use: Key.Use, for caller: APICaller, from peer: Peer?, _ cancellation: Cancellation) async throws(SQLError)
+  func take(_ use: Key.Use, for caller: APICaller, from peer: Peer?, _ cancellation: Cancellation)
+    async throws(SQLError)
     -> PooledSession
   {
     if busyCount < Limits.sessions {

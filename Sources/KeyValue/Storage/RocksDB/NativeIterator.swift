@@ -56,8 +56,9 @@ import Synchronization
   }
 
   /// An iterator reads its bounds through the options at each seek.
-  private static func set(_ range: CursorBounds, in bounds: inout UnsafeMutableRawBufferPointer, of options: OpaquePointer)
-  {
+  private static func set(
+    _ range: CursorBounds, in bounds: inout UnsafeMutableRawBufferPointer, of options: OpaquePointer
+  ) {
     let (lowerCount, upperCount) = (range.lower.count, range.upper.count)
     if bounds.count < lowerCount + upperCount {
       unsafe bounds.deallocate()

@@ -35,7 +35,8 @@ struct Footprint: Sendable {
     statement = state.statements.last
     parts = state.participants.all.map {
       Part(
-        lentParticipant: Loan.LentParticipant($0), splits: $0.splits, pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
+        lentParticipant: Loan.LentParticipant($0), splits: $0.splits, pendingBytes: $0.pendingBytes,
+        locksRows: $0.locksRows,
         contenderCount: $0.contenderCount,
         relations: Dictionary(uniqueKeysWithValues: $0.relations.map { ($0, $1) }))
     }

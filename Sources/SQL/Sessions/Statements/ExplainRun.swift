@@ -87,7 +87,8 @@ struct ExplainRun {
     }
     if !plan.showsSummary { summary = [] }
     if plan.isVerbose {
-      summary.insert(.init(name: "Route", value: .text((session.remoteSession == nil ? route() : .home).description)), at: 0)
+      summary.insert(
+        .init(name: "Route", value: .text((session.remoteSession == nil ? route() : .home).description)), at: 0)
     }
     root.mapTexts(session.names.naming(message:))
     return lines(of: root, summary)

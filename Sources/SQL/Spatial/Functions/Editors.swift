@@ -220,7 +220,9 @@ extension Shape {
   }
 
   /// With each segment in equal pieces.
-  func divided(_ call: SpatialArguments, into count: (Vertex, Vertex) -> Double, at place: (Vertex, Vertex, Double) -> Vertex)
+  func divided(
+    _ call: SpatialArguments, into count: (Vertex, Vertex) -> Double, at place: (Vertex, Vertex, Double) -> Vertex
+  )
     throws -> Shape
   {
     let total = leaves.flatMap(\.paths).reduce(0) { $0 + $1.segments.map(count).reduce(0, +) }

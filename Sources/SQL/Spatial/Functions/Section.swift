@@ -61,7 +61,9 @@ struct Section {
   }
 
   /// - Parameter columns: as `name type, name type`, where the rows have several.
-  mutating func rows(_ declaration: String, columns: String = "", _ body: @escaping @Sendable (SpatialArguments) throws -> [Row]) {
+  mutating func rows(
+    _ declaration: String, columns: String = "", _ body: @escaping @Sendable (SpatialArguments) throws -> [Row]
+  ) {
     var signature = Self.signature(declaration)
     signature.returnsSet = true
     signature.outputs = columns.split(separator: ", ").map { $0.split(separator: " ") }.map {
@@ -69,7 +71,8 @@ struct Section {
     }
     add(
       signature,
-      .rows { (arguments, _, context) throws(SQLError) in try typed { FunctionRows(try body(SpatialArguments(arguments, context))) }
+      .rows { (arguments, _, context) throws(SQLError) in
+        try typed { FunctionRows(try body(SpatialArguments(arguments, context))) }
       })
   }
 

@@ -22,7 +22,9 @@ extension TabletLeader {
       // Also where its search began before a split: all copies of a request get the same answer.
       try evaluation.admit(wanted.keys, foundIn: operation.request.searchedSelection, isRead: operation.isLockingRead)
     } catch { return complete(operation, answer(to: error)) }
-    if operation.request.whole != nil, !fitsOneTurn(operation, rowCount: wanted.keys.count) { return decline(operation) }
+    if operation.request.whole != nil, !fitsOneTurn(operation, rowCount: wanted.keys.count) {
+      return decline(operation)
+    }
     operation.rest = found?.rest
     operation.foundAt = found?.time ?? operation.request.transaction?.readTime
     locks.dissolveRanges(meeting: wanted)
