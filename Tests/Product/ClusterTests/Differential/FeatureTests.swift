@@ -36,7 +36,7 @@ extension ClusterTests {
         "skipped_values", "guarded_conditions", "spilled_windows", "recursions", "early_ends",
         "kept_plans", "plans_by_values", "statistics_objects", "locking_cursors", "catalog_in_definitions",
         "wrong_estimates", "ciphers", "phonetic_codes", "extension_operators", "what_programs_install",
-        "comparisons_in_lists", "settings_in_statements", "system_rows",
+        "comparisons_in_lists", "settings_in_statements", "system_rows", "changes_of_other_owners",
       ])
     func script(_ name: String) throws { try Self.play(name, on: try Trial(schema: "feature_\(name)")) }
 
