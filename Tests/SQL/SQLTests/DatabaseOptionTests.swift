@@ -85,17 +85,17 @@ import Values
     #expect(await shop.transcript(function) == "CREATE FUNCTION")
   }
 
-  @Test("The grants of later releases have their effect, or are refused")
+  @Test("The grants of later releases have their effect")
   func laterGrants() async throws {
     let shop = try await Cluster().database(with: "")
     _ = await shop.transcript("CREATE TABLE t (n int); CREATE ROLE a; CREATE ROLE b")
     #expect(await shop.transcript("GRANT a TO b WITH ADMIN OPTION, INHERIT TRUE") == "GRANT ROLE")
-    // This cluster has an earlier version, whose nodes would not know these options.
-    #expect(await shop.transcript("GRANT a TO b WITH INHERIT FALSE").hasPrefix("ERROR: 55000"))
-    #expect(await shop.transcript("GRANT a TO b WITH SET FALSE").hasPrefix("ERROR: 55000"))
     #expect(await shop.transcript("GRANT MAINTAIN ON t TO a") == "GRANT")
     let question = "SELECT has_table_privilege('b', 't', 'MAINTAIN')::text AS w"
     #expect(await shop.transcript(question) == "w:text\ntrue\nSELECT 1")
+    #expect(await shop.transcript("GRANT a TO b WITH INHERIT FALSE") == "GRANT ROLE")
+    #expect(await shop.transcript(question) == "w:text\nfalse\nSELECT 1")
+    #expect(await shop.transcript("GRANT a TO b WITH INHERIT TRUE") == "GRANT ROLE")
     #expect(await shop.transcript("REVOKE ALL ON t FROM a") == "REVOKE")
     #expect(await shop.transcript(question) == "w:text\nfalse\nSELECT 1")
   }
