@@ -143,6 +143,14 @@ extension ClusterTests {
         CREATE FUNCTION sc.convert() RETURNS int LANGUAGE plpgsql AS 'BEGIN ALTER TABLE sc.gone ALTER n TYPE text; RETURN 1; END';
         CREATE FUNCTION sc.counted(int) RETURNS int8 LANGUAGE plpgsql STABLE AS 'BEGIN RETURN (SELECT count(n) FROM sc.gone); END'
         """)
+      // A rewrite gives the table new storage, which the snapshot finds empty, as in PostgreSQL.
+      try reader.execute("BEGIN")
+      #expect(try reader.execute("SELECT sc.counted(sc.convert())").rows == [["0"]])
+      try reader.execute("ROLLBACK")
+      // With so many indexes, the column is converted in place.
+      try reader.execute(
+        "ALTER TABLE sc.gone ADD a int; CREATE INDEX ON sc.gone (a); CREATE INDEX ON sc.gone ((a + 1)); CREATE INDEX ON sc.gone ((a + 2))"
+      )
       let error = #expect(throws: (any Error).self) { try reader.execute("SELECT sc.counted(sc.convert())") }
       #expect("\(String(describing: error))".contains("has rewritten a column"))
     }

@@ -18,6 +18,8 @@ extension SQLSession {
     let function = plan.call.function
     let mayEndTransaction = function.traits.isProcedure && allowsTransactionEnd
     var executor = execution.executor
+    // A function among the arguments may change definitions.
+    let firstCatalog = catalog
     let arguments: Row
     if plan.arguments.isRowOfValues {
       arguments = try await executor.row(of: plan.arguments, computingOn: queryLoop)
@@ -34,7 +36,7 @@ extension SQLSession {
         .first ?? []
     }
     let (yieldsFields, width) = (plan.yieldsFields, execution.bound.columns?.count ?? 0)
-    let caller = CallingStatement(of: executor, in: catalog)
+    let caller = CallingStatement(of: executor, in: firstCatalog)
     let rows = try await rows(
       of: plan.call, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink
     ) { result in
