@@ -3,7 +3,7 @@ import Runtime
 
 /// Asks another node for its versions with one greeting, before this node has opened its data or has a transport.
 ///
-/// The greeting claims no progress and the oldest cluster version, so the other node learns nothing from it that it would keep.
+/// The greeting claims no progress and every earlier cluster version. So an older node answers it, and learns nothing that it would keep.
 package struct VersionProbe: Sendable {
   package let identity: NodeIdentity
   package let versions: NodeVersions
@@ -22,7 +22,7 @@ package struct VersionProbe: Sendable {
   /// - Returns: nil where the node does not answer, or refuses this one for another reason than its protocol.
   package func versions(of node: NodeID, at address: Address) async -> NodeVersions? {
     var greeting = Introduction(identity: identity, recipient: node)
-    greeting.versions = versions
+    greeting.versions = NodeVersions(known: 0...versions.known.upperBound)
     let loop = runtime.loops[0]
     guard
       let connection = try? await runtime.network.connect(
