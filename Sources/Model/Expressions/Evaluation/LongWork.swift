@@ -10,7 +10,7 @@ extension EvaluationContext {
 
   /// Computes a value on a thread of its own, and waits for it. A cancel ends the wait at once, so the work need not look for one.
   ///
-  /// Abandoned work keeps its claims of memory until it ends, which bounds how much of it a node can have.
+  /// The operands and the claims of abandoned work count against the node's memory until it ends.
   /// - Parameter work: has no effect but its result. Its task is cancelled when it is abandoned.
   /// - Throws: 57014, and what the work throws.
   @inline(never)
@@ -79,8 +79,11 @@ private final class NewThreads: TaskExecutor {
       return nil
     }
     var thread = pthread_t()
-    let status = pthread_create(&thread, nil, run, own)
-    precondition(status == 0, "no thread for long work: errno \(status)")
-    pthread_detach(thread)
+    if pthread_create(&thread, nil, run, own) == 0 {
+      pthread_detach(thread)
+    } else {
+      // The process is at its limit of threads, so this call cannot be abandoned.
+      _ = run(own)
+    }
   }
 }
