@@ -176,9 +176,9 @@ extension BindingContext {
     return Authorized(tablespace)
   }
 
-  /// For `LIKE`.
+  /// For `LIKE`. A view of the session has no record, and is open to all.
   func authorize(copying source: TableDescriptor) throws(SQLError) -> Authorized<TableDescriptor> {
-    try rights.require(.select, on: catalog.tables[source.id] ?? source)
+    if let object = catalog.tables[source.id] { try rights.require(.select, on: object) }
     return Authorized(source)
   }
 

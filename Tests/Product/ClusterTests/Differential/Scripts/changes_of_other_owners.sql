@@ -31,6 +31,7 @@ INSERT INTO roofs (wall, code, kind, at) VALUES (1, 10, 'flint', (1, 2))
 CREATE INDEX ON second_row (n)
 ALTER TABLE second_row ADD CHECK (n > 0)
 CREATE TABLE copied (LIKE rows_of) -- fails
+CREATE TABLE zones (LIKE pg_timezone_names)
 CREATE TABLE refused (id int REFERENCES first_row (id)) -- fails
 SET ROLE mason
 ALTER TABLE walls RENAME note TO remark
