@@ -167,9 +167,10 @@ final class MergeOperator: Operator {
   }
 
   private func insert(_ number: Int) {
+    // The input with the least row comes last.
     let place = ready.partitionPoint { other in
       let order = sorter.compare(head(number), head(other))
-      return order != 0 ? order > 0 : other <= number
+      return order != 0 ? order < 0 : number < other
     }
     ready.insert(number, at: place)
   }
