@@ -55,7 +55,7 @@ QUERY PLAN:text
 Index Scan using events_pkey on events
   Index Cond: (tenant = 2)
   Tablets: 1 of 4
-  Runs At: leader of tablet 1007
+  Runs At: leader of tablet 1003
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM notes WHERE tenant = 2;
@@ -64,7 +64,7 @@ QUERY PLAN:text
 Index Scan using notes_pkey on notes
   Index Cond: (tenant = 2)
   Tablets: 1 of 3
-  Runs At: leader of tablet 1010
+  Runs At: leader of tablet 1006
 EXPLAIN
 
 SELECT * FROM events LEFT JOIN notes ON (event, notes.tenant) = (id, events.tenant) WHERE events.tenant = 2 ORDER BY id;
@@ -131,7 +131,7 @@ QUERY PLAN:text
 Index Scan using notes_pkey on notes
   Index Cond: (tenant = 1)
   Tablets: 1 of 3
-  Runs At: leader of tablet 1014
+  Runs At: leader of tablet 1007
 EXPLAIN
 
 ALTER TABLE notes DROP CONSTRAINT notes_pkey;
@@ -144,7 +144,7 @@ QUERY PLAN:text
 Index Scan using notes_pkey on notes
   Index Cond: (tenant = 1)
   Tablets: 1 of 3
-  Runs At: leader of tablet 1017
+  Runs At: leader of tablet 1007
 EXPLAIN
 
 ALTER TABLE notes DROP COLUMN tenant;
@@ -241,13 +241,13 @@ PARAMETER: application_name = pg_dump
 SET
 objoid:regclass|description:text
 tenants|-- Apus sharding
-SELECT create_distributed_table('tenants', 'id', shard_count => 4);
+SELECT create_distributed_table('tenants', 'id', shard_count => 4, colocation => '16384', default_for => 4);
 countries|-- Apus sharding
 SELECT create_reference_table('countries');
 events|-- Apus sharding
-SELECT create_distributed_table('events', 'tenant', shard_count => 4);
+SELECT create_distributed_table('events', 'tenant', shard_count => 4, colocation => '16384', default_for => 4);
 notes|-- Apus sharding
-SELECT create_distributed_table('notes', 'tenant', shard_count => 3);
+SELECT create_distributed_table('notes', 'tenant', shard_count => 3, colocation => '16403', default_for => 3);
 readings|Of devices
 -- Apus sharding
 CREATE TABLE readings (PRIMARY KEY (device HASH, at DESC)) SPLIT INTO 4 TABLETS;
@@ -290,6 +290,6 @@ CREATE INDEX by_word ON restored (expr) SPLIT AT VALUES (('b'), ('m'));
 ∅|-- Apus sharding
 CREATE TABLE keyless () SPLIT INTO 2 TABLETS;
 ∅|-- Apus sharding
-SELECT create_distributed_table('spread', 'n', shard_count => 5);
+SELECT create_distributed_table('spread', 'n', shard_count => 5, colocation => '16484', default_for => 5);
 SELECT 3
 
