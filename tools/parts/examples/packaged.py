@@ -9,7 +9,10 @@ from parts.hosting.hosts import ROOT
 from .page import COMMENT, FENCE, SPAN
 
 MANUAL = ROOT / "Sources/apus/apus.docc"
-PAGES_OF_MODULES = (ROOT / "Sources/SQL/Sessions/Sessions.docc/Missing.md", ROOT / "Sources/Fronts/SQLShell/SQLShell.docc/SQLShell.md")
+PAGES_OF_MODULES = (
+    ROOT / "Sources/SQL/Sessions/Sessions.docc/Missing.md",
+    ROOT / "Sources/Fronts/SQLShell/SQLShell.docc/SQLShell.md",
+)
 LINK = r"!?\[(?P<label>(?:[^\[\]`]|`[^`\n]*`)*)\]\((?P<file>[^)\s#:]+)(?:#[^)\s]*)?\)"
 PART = re.compile(rf"{FENCE}|{SPAN}|{LINK}|(?P<indent>^[ ]*)?[ ]?{COMMENT}(?(indent)\n?)", re.M | re.S)
 
