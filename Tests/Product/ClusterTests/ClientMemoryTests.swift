@@ -52,6 +52,23 @@ extension ClusterTests {
     }
   }
 
+  /// Each value is too small to claim memory, and the first batch has 540 MB of them.
+  @Test("The tasks of a COPY charge the memory of its client")
+  func memoryOfCopy() throws {
+    try withSmallNode { cluster, requireBound in
+      let connection = try PostgresConnection(cluster.targets[0])
+      let texts = Array(repeating: "repeat('x', n)", count: 9).joined(separator: ", ")
+      try connection.execute("CREATE TABLE wide (n int, filler text[] GENERATED ALWAYS AS (ARRAY[\(texts)]) STORED)")
+      try connection.send("COPY wide (n) FROM STDIN")
+      _ = try connection.nextResult(timeout: .seconds(300))
+      try connection.sendCopy(Array(String(repeating: "20000\n", count: 4_000).utf8))
+      try connection.finishCopy()
+      let error = #expect(throws: PostgresError.self) { _ = try connection.nextResult(timeout: .seconds(300)) }
+      #expect(error?.sqlState == "53200")
+      try requireBound("COPY")
+    }
+  }
+
   /// Each of these has some billion pairs, which take minutes.
   @Test("A test of two long operands ends, or stops at its timeout")
   func longOperands() throws {

@@ -35,6 +35,21 @@ struct KeptHistoryTests {
     }
   }
 
+  @Test("A drain says that it waits for a slot to read the rows of a dropped table")
+  func drain() throws {
+    try withNode { _, client in
+      for sql in [
+        "CREATE TABLESPACE spare WITH \(Self.rule)", "CREATE TABLE t (k int PRIMARY KEY) TABLESPACE spare",
+        "SELECT pg_create_logical_replication_slot('s', 'test_decoding')", "INSERT INTO t VALUES (1)", "DROP TABLE t",
+        "SELECT apus_drain_node(1)",
+      ] {
+        try client.execute(sql)
+      }
+      let reasons = try #require(try client.execute("SELECT drain_waits_for FROM sys.nodes").rows[0][0])
+      #expect(reasons.contains("only rows of dropped tables, kept until replication slots have read them"))
+    }
+  }
+
   @Test("A branch of confined tables leaves the history of the cluster")
   func branch() throws {
     try withNode { cluster, client in

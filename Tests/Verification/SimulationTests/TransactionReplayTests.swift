@@ -128,6 +128,20 @@ struct TransactionReplayTests {
     #expect(try other.run("TABLE kept ORDER BY n") == "1 2")
   }
 
+  @Test(
+    "does not restart the query of a definition alone after a conflict",
+    arguments: ["CREATE TABLE made AS SELECT lay(1)", "REFRESH MATERIALIZED VIEW kept"])
+  func definitionInConflict(sql: String) throws {
+    try client.run("CREATE MATERIALIZED VIEW kept AS SELECT lay(1)")
+    try client.run("SET default_transaction_isolation = 'repeatable read'")
+    try other.run("BEGIN; SELECT lay(1)")
+    let outcome = try client.start(sql)
+    cluster.advance(seconds: 1)
+    try other.run("COMMIT")
+    #expect(#expect(throws: SQLError.self, performing: outcome)?.state == .serializationFailure)
+    #expect(try other.run("TABLE kept") == "1")
+  }
+
   private func copy(_ lines: String, aborts: Bool = false) throws {
     _ = try cluster.run(on: gateway) { [own = client.session] _ in
       try await own.answer(to: "COPY nests FROM STDIN", input: Array(lines.utf8), aborts: aborts)

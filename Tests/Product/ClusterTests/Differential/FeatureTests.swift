@@ -105,6 +105,23 @@ extension ClusterTests {
       #expect(try trial.servers.copy(["1\t00", "2\t00"], into: "past (id, hour)") == [nil, nil])
     }
 
+    @Test("A function that is too long to be searched is assumed to change a setting")
+    func settingsOfLongFunction() throws {
+      let trial = try Trial(schema: "feature_settings_of_long_function")
+      defer { trial.end() }
+      try trial.begin(with: ["CREATE TABLE moments (at timestamptz)"])
+      // The tablet can compute the text of a time only if the time zone stays.
+      func isFilteredByTablet(padding: Int) throws -> Bool {
+        let body = "BEGIN RETURN 1; END" + String(repeating: " ", count: padding)
+        try trial.servers.ours.execute("CREATE OR REPLACE FUNCTION one() RETURNS int LANGUAGE plpgsql AS '\(body)'")
+        let plan = try trial.servers.ours.execute(
+          "EXPLAIN (COSTS OFF) SELECT one() FROM (SELECT at::text FROM moments) texts WHERE at = 'a'")
+        return plan.rows.description.contains("Storage Filter")
+      }
+      #expect(try isFilteredByTablet(padding: 0))
+      #expect(try !isFilteredByTablet(padding: 128 << 10))
+    }
+
     static func play(_ name: String, on trial: Trial) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
       defer { trial.end() }
