@@ -61,6 +61,25 @@ extension ExtremeCallTests {
     #expect(error?.state == .queryCanceled)
   }
 
+  @Test("A cancel stops the test of many label paths against many patterns")
+  func manyPaths() throws {
+    let function = try #require(
+      Self.functions(of: .function).first { $0.name == "_lt_q_regex" && $0.argumentTypes.count == 2 })
+    let types = function.argumentTypes.map { SQLType($0) }
+    let arguments = try zip(["{a,b,c}", "{x,y,z}"], types).map { try TextFormat.parse($0, as: $1, now: 0) }
+    let looks = Atomic(0)
+    let context = TranscriptTests.context.stopping { looks.add(1, ordering: .relaxed).newValue > 3 }
+    let error = #expect(throws: SQLError.self) { try function.run(arguments, types, .boolean, context) }
+    #expect(error?.state == .queryCanceled)
+  }
+
+  @Test("The tree of a large document is claimed before it is built")
+  func largeTree() throws {
+    let document = try JSONB(parsing: "[" + String(repeating: "[null],", count: 200_000) + "1]")
+    let cost = Self.cost { _ throws(SQLError) in _ = try document.tree() }
+    #expect(cost.unclaimedBytes <= Self.unclaimedBytesMax)
+  }
+
   /// - Parameter isAlone: whether only one argument is large.
   /// - Returns: whether a call with larger values is worth it.
   private func checkLarge(_ function: BuiltinFunction, _ large: LargeValues, isAlone: Bool) -> Bool {
