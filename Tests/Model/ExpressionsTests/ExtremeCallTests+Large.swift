@@ -115,7 +115,9 @@ extension ExtremeCallTests {
     unclaimedBytes: Int, cancelDelay: Duration
   ) {
     ValueLedger.shared.sweep()
-    let claims = Claims()
+    let account = apus_heap_open()
+    defer { apus_heap_close(account) }
+    let claims = Claims(of: account)
     ValueLedger.shared.charge(to: claims)
     ValueLedger.shared.sweep()
     defer { claims.end() }
@@ -131,8 +133,6 @@ extension ExtremeCallTests {
         return looks.isCanceled
       }
     }
-    let account = apus_heap_open()
-    defer { apus_heap_close(account) }
     let before = apus_heap_charge_thread(account)
     try? call(context)
     _ = apus_heap_charge_thread(before)
@@ -140,17 +140,23 @@ extension ExtremeCallTests {
   }
 }
 
-/// Notes the most that one thread has claimed, and refuses what a small node would. Other tests claim at the same time.
+/// Notes the most that one call has claimed, and refuses what a small node would. Other tests claim at the same time.
 private final class Claims: ValueAccount {
   private let thread = Mutex<pthread_t?>(pthread_self())
   private let range = Mutex<(first: Int, peak: Int)?>(nil)
+  /// Long work runs on another thread, which this account pays for.
+  private let account: Int
+
+  init(of account: OpaquePointer) { self.account = Int(bitPattern: account) }
 
   var peakBytes: Int { range.withLock { $0.map { $0.peak - $0.first } ?? 0 } }
 
   func end() { thread.withLock { $0 = nil } }
 
   func hold(_ bytes: Int) throws(SQLError) {
-    guard thread.withLock({ $0 == pthread_self() }) else { return }
+    guard let caller = thread.withLock({ $0 }),
+      caller == pthread_self() || Int(bitPattern: apus_heap_current()) == account
+    else { return }
     let first = range.withLock { min($0?.first ?? bytes, bytes) }
     guard bytes - first <= 64 << 20 else { throw .largestClient }
     range.withLock { $0 = (first, max($0?.peak ?? 0, bytes)) }

@@ -198,10 +198,17 @@ struct ColocationTests {
 
   @Test("A moved table takes no write while a node may still read its former rows")
   func laggingNode() throws {
+    // The write has to wait only where the late node keeps its lease, which depends on the seed.
+    let outcomes = try (1...6).map { try writeBesideLaggingNode(seed: $0) }
+    #expect(outcomes.allSatisfy { $0.hasMoved || !$0.hasLease }, "\(outcomes)")
+    #expect(outcomes.contains { $0.hasMoved && $0.hasLease }, "\(outcomes)")
+  }
+
+  /// - Returns: the state of the late node when the write is answered.
+  private func writeBesideLaggingNode(seed: UInt64) throws -> (hasMoved: Bool, hasLease: Bool) {
     let block = #"{"cloud": "sim", "region": "r", "zone": "z1", "min_num_replicas": 1}"#
-    // With this seed the late node keeps its lease, so the write has to wait for it.
     let scene = try Scene(
-      size: 3, seed: 2, Self.tenants,
+      size: 3, seed: seed, Self.tenants,
       #"CREATE TABLESPACE z WITH (replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#)
     let late = try scene.cluster.servingNodes()[.catalog] == 3 ? 2 : 3
     func hasMoved(at node: Int) -> Bool {
@@ -216,7 +223,7 @@ struct ColocationTests {
     scene.cluster.world.run(until: { hasMoved(at: 1) }, limitNanoseconds: 60_000_000_000)
     try #require(!hasMoved(at: late))
     try scene.run("DELETE FROM a WHERE tenant = 1 AND id = 1")
-    #expect(hasMoved(at: late))
+    return (hasMoved(at: late), try #require(scene.cluster.registry.core(of: late)).gateway.catalogIsCurrent)
   }
 
   @Test("A tenant's statement waits for no node of other tenants, also for its snapshot")

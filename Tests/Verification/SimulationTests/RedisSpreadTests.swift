@@ -113,10 +113,10 @@ struct RedisSpreadTests {
   @Test("of cluster version 13 gets its tags, while clients write and scan")
   func conversion() throws {
     let scene = try RedisScene(hashesTags: false)
-    // An open change of the table keeps the conversion away until the keys are there.
+    // An open writer keeps the conversion away until the keys are there.
     let blocker = try OpenSession(on: 1, of: scene.cluster)
     try scene.sql("ALTER TABLE kv0.data SPLIT INTO 3 TABLETS")
-    try blocker.run("BEGIN; COMMENT ON TABLE kv0.data IS 'untagged'")
+    try blocker.run("BEGIN; SELECT count(kv0.set('blocker', 'x'))")
     let names = (0..<200).map { $0 % 2 == 0 ? "{a}\($0)" : "plain\($0)" }
     try scene.run(names.map { "SET \($0) 0" } + ["SADD old \(names.joined(separator: " "))", "RENAME old {a}set"])
     let first = try scene.run(["SCAN 0 COUNT 100"])
