@@ -145,13 +145,13 @@ extension ClusterTests {
         """)
       // A rewrite gives the table new storage, which the snapshot finds empty, as in PostgreSQL.
       try reader.execute("BEGIN")
-      #expect(try reader.execute("SELECT sc.counted(sc.convert())").rows == [["0"]])
+      #expect(try reader.execute("SELECT sc.convert(), sc.counted(0)").rows == [["1", "0"]])
       try reader.execute("ROLLBACK")
       // With so many indexes, the column is converted in place.
       try reader.execute(
         "ALTER TABLE sc.gone ADD a int; CREATE INDEX ON sc.gone (a); CREATE INDEX ON sc.gone ((a + 1)); CREATE INDEX ON sc.gone ((a + 2))"
       )
-      let error = #expect(throws: (any Error).self) { try reader.execute("SELECT sc.counted(sc.convert())") }
+      let error = #expect(throws: (any Error).self) { try reader.execute("SELECT sc.convert(), sc.counted(0)") }
       #expect("\(String(describing: error))".contains("has rewritten a column"))
     }
 

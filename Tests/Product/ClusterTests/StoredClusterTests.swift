@@ -21,7 +21,7 @@ extension ClusterTests {
     #expect(try storedFormats() == [14, 14, 14], "the earlier release has to refuse the directories")
     if format > 9 { try fixture.expectTranscript("tablets", port: cluster.sqlPort) }
     try fixture.expectTranscript("reads", port: cluster.sqlPort)
-    if isKilled { try run(["upgrade", "finalize", "--http", "127.0.0.1:\(cluster.sqlPort + 3_000)"], with: cluster) }
+    if isKilled { try finalize(cluster) }
     // The stop flushes what came from the old log, in today's formats.
     try cluster.stop()
     try cluster.start()
@@ -62,9 +62,7 @@ extension ClusterTests {
     try awaitStandby(loggedRows: 1)
     for name in ["reads", "own-reads"] { try fixture.expectTranscript(name, port: standby.sqlPort) }
 
-    for cluster in [standby, primary] {
-      try run(["upgrade", "finalize", "--http", "127.0.0.1:\(cluster.httpPort(of: 1))"], with: cluster)
-    }
+    for cluster in [standby, primary] { try finalize(cluster) }
     try primary.stop()
     try primary.start()
     for name in ["reads", "own-reads", "slot", "own-writes", "writes"] {
@@ -179,6 +177,19 @@ extension ClusterTests {
   private func storedFormat(of node: Int, in cluster: LocalCluster) throws -> Int {
     let identity = try Data(contentsOf: cluster.directory.appendingPathComponent("node\(node)/identity"))
     return (Int(identity[8]) + Int(identity[9]) << 8) % 1000
+  }
+
+  /// The command finds the nodes by the catalog, which has the fixture's ports until they have registered their new ones.
+  private func finalize(_ cluster: LocalCluster) throws {
+    let connection = try PostgresConnection(cluster.targets[0])
+    let stale = """
+      SELECT 1 FROM sys.nodes WHERE node <= \(cluster.nodes) AND sql_address NOT LIKE '%:' || \(cluster.sqlPort - 1) + node
+      """
+    for _ in 0..<3_000 {
+      if try connection.execute(stale).rows.isEmpty { break }
+      usleep(20_000)
+    }
+    try run(["upgrade", "finalize", "--http", "127.0.0.1:\(cluster.httpPort(of: 1))"], with: cluster)
   }
 
   /// Runs a command of `apus` that has to succeed.

@@ -34,6 +34,8 @@ struct StatementSnapshotTests {
       for _ in 0..<5 {
         for query in Self.queries { #expect(try await numbers(query) == [1], "\(query)") }
       }
+      // How far the writer has come by now depends on the seed.
+      while try await numbers("SELECT min(v)::bigint FROM s")[0] <= 3 {}
       #expect(try await numbers("SELECT k::bigint FROM s WHERE v > 3 ORDER BY s.k DESC LIMIT 5") == [6, 5, 4, 3, 2])
     }
   }
